@@ -65,8 +65,8 @@ import java.util.function.Function;
  * <tr><td>kvorum.disk.used</td><td>gauge</td><td>by {@code kind}: log, checkpoints, store</td></tr>
  * <tr><td>kvorum.disk.free, kvorum.disk.reserve</td><td>gauge</td><td>free space, and the free
  *     space below which writes are refused</td></tr>
- * <tr><td>kvorum.cache.misses</td><td>counter</td><td>lookups of keys that have missed the block
- *     cache, estimated from a sample; scans are not counted</td></tr>
+ * <tr><td>kvorum.cache.misses</td><td>counter</td><td>lookups and seeks that have missed the block
+ *     cache, estimated from a sample; the later steps of a scan are not counted</td></tr>
  * <tr><td>kvorum.apply.read.wait.seconds</td><td>counter</td><td>for how long applying the log has
  *     waited for such lookups on a slow disk</td></tr>
  * <tr><td>kvorum.backup.age</td><td>gauge</td><td>as {@link KvNode#backupAge}; NaN on a replica

@@ -200,7 +200,7 @@ final class NodeGauges {
         s -> s.disk().reserve());
     meters.counter(
         "kvorum.cache.misses",
-        "Lookups of keys that have missed the block cache",
+        "Lookups and seeks that have missed the block cache",
         readings,
         r -> r.diskReads().cacheMisses());
     meters.counter(

@@ -2,6 +2,7 @@
 package io.kvorum.api.internal;
 
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
@@ -29,6 +30,14 @@ public interface Prefetching {
    * @param bytes the memory that the supplier holds
    */
   default void begin(Supplier<List<byte[]>> keys, long bytes) {}
+
+  /**
+   * Where to run a read whose keys are not known before, such as a scan: on the threads that
+   * prefetch while the store is cold, and else on the usual ones. The executor throws as they do.
+   */
+  default Executor readers(Executor usual) {
+    return usual;
+  }
 
   /** For the metrics and the diagnosis. */
   default DiskReads diskReads() {

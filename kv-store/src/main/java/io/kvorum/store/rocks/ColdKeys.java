@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -57,6 +58,15 @@ final class ColdKeys implements Prefetching, Prefetcher.Source {
     if (isCold()) {
       CompletableFuture<?> unused = prefetcher.begin(this, keys, bytes);
     }
+  }
+
+  @Override
+  public Executor readers(Executor usual) {
+    return read -> {
+      if (!isCold() || !prefetcher.tryScan(read)) {
+        usual.execute(read);
+      }
+    };
   }
 
   /** For a read of these keys that memory could not answer. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,6 +93,33 @@ final class ColdKeysTest {
     setMode(Mode.FORCED);
     store.prefetching().begin(KEYS);
     assertThat(cachedKeys()).isEqualTo(KEYS.size());
+  }
+
+  @Test
+  void onlyTheScansOfAColdStoreLeaveTheUsualThreads() {
+    Executor readers = store.prefetching().readers(Runnable::run);
+    Supplier<String> thread = () -> Thread.currentThread().getName();
+    assertThat(CompletableFuture.supplyAsync(thread, readers).join()).isEqualTo("kvorum-prefetch");
+
+    setMode(Mode.OFF);
+    assertThat(CompletableFuture.supplyAsync(thread, readers).join()).isEqualTo(thread.get());
+  }
+
+  /* One seek in sixteen is measured, so it takes many keys to be sure of one. */
+  @Test
+  void theSeeksOfScansCountAsMisses() {
+    List<byte[]> keys =
+        IntStream.range(1_000, 3_000).mapToObj(i -> ("s" + i).getBytes(UTF_8)).toList();
+    List<Mutation> puts =
+        keys.stream().map(key -> Mutation.put(key, new byte[VALUE_BYTES])).toList();
+    store.applyMutationsRaft(new LogPosition(1, 2), puts, List.of(), 2, 2);
+    store.close();
+    store = RocksMvccStore.open(dir.resolve("store"), OPTIONS, cache);
+    long byTheOpen = store.prefetching().diskReads().cacheMisses();
+
+    keys.forEach(key -> assertThat(store.scanAt(KeyRange.prefix(key), 1, LATEST)).hasSize(1));
+
+    assertThat(store.prefetching().diskReads().cacheMisses() - byTheOpen).isGreaterThan(100);
   }
 
   @Test

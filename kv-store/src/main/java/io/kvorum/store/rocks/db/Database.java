@@ -204,13 +204,14 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** At {@code snapshot}, or now when it is null. */
   public RecordIterator records(@Nullable Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, scans.begin(from, to), 0);
+    return records(snapshot, from, to, 0);
   }
 
   /** As {@link #skippingAtMost}, at a snapshot. */
-  public RecordIterator records(Snapshot snapshot, byte[] from, byte[] to, int maxSkipped) {
+  public RecordIterator records(
+      @Nullable Snapshot snapshot, byte[] from, byte[] to, int maxSkipped) {
     return new RecordIterator(
-        db, failStop, skipped, snapshot, from, to, scans.begin(from, to), maxSkipped);
+        db, failStop, skipped, costs, snapshot, from, to, scans.begin(from, to), maxSkipped);
   }
 
   /** A reader that waits for no disk, see {@link CachedRecords}. */
@@ -228,8 +229,7 @@ public final class Database implements RecordReader, AutoCloseable {
 
       @Override
       public RecordIterator records(byte[] from, byte[] to) {
-        return new RecordIterator(
-            db, failStop, skipped, null, from, to, scans.begin(from, to), maxSkipped);
+        return Database.this.records(null, from, to, maxSkipped);
       }
 
       @Override
@@ -241,7 +241,7 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** As {@link #records}, for long records that are read once: the cache is left to others. */
   public RecordIterator passing(Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, skipped, snapshot, from, to, null, 0);
+    return new RecordIterator(db, failStop, skipped, costs, snapshot, from, to, null, 0);
   }
 
   /** At {@code snapshot}. */

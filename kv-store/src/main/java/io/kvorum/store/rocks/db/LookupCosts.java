@@ -17,11 +17,11 @@ import org.rocksdb.RocksDB;
  * Only misses are judged, so a hit that waited for a core says nothing. A miss that the page cache
  * serves is too short to be preempted often, and one slow miss in ten makes a slow disk.
  *
- * A measurement takes three native calls and the clock. So only a sample of the lookups is measured
+ * A measurement takes a few native calls and the clock. So only a sample of the lookups is measured
  * until some are slow, and each sample counts for those that were left out. Threads update the history
  * without a lock: a lost bit changes nothing.
  */
-/** What the lookups of single records in one store have lately cost. Thread-safe. */
+/** What the lookups and seeks in one store have lately cost. Thread-safe. */
 public final class LookupCosts {
 
   /** When a store prefetches. Only tests choose. */
@@ -138,16 +138,17 @@ public final class LookupCosts {
   /**
    * Notes a lookup that has just ended.
    *
-   * @param bytes read from files
+   * @param blocks read from files, one after the other
+   * @param bytes of those blocks
    * @param weight how many lookups it stands for
    */
-  void note(long begunAt, long bytes, int weight) {
+  void note(long begunAt, long blocks, long bytes, int weight) {
     calmDown(begunAt);
     if (bytes <= 0) {
       return;
     }
     long now = nanos();
-    boolean isSlow = now - begunAt >= SLOW_NANOS + NANOS_PER_BYTE * bytes;
+    boolean isSlow = now - begunAt >= SLOW_NANOS * blocks + NANOS_PER_BYTE * bytes;
     misses.add(weight);
     history = history << 1 | (isSlow ? 1 : 0);
     longReadBytes = Math.max(bytes, longReadBytes / 16 * 15);
@@ -167,22 +168,25 @@ public final class LookupCosts {
     }
   }
 
-  /** One lookup under way. Closed by its thread. */
+  /** One lookup under way. Closed by its thread, or dropped. */
   final class Measurement implements AutoCloseable {
     private final PerfContext counts;
     private final int weight;
+    private final long blocksBefore;
     private final long bytesBefore;
     private final long begunAt = nanos();
 
     private Measurement(PerfContext counts, int weight) {
       this.counts = counts;
       this.weight = weight;
+      this.blocksBefore = counts.getBlockReadCount();
       this.bytesBefore = counts.getBlockReadByte();
     }
 
     @Override
     public void close() {
-      note(begunAt, counts.getBlockReadByte() - bytesBefore, weight);
+      long blocks = counts.getBlockReadCount() - blocksBefore;
+      note(begunAt, blocks, blocks == 0 ? 0 : counts.getBlockReadByte() - bytesBefore, weight);
     }
   }
 }

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) at most {@link #THREADS} threads read for others; (2) the waiting jobs and the
  * running reads hold at most {@link #MAX_BYTES}; (3) a job begins no read after {@link #JOB_KEYS}
- * keys or {@link #JOB_BYTES} bytes, so that it does not evict its own blocks.
+ * keys or {@link #JOB_BYTES} bytes, so that it does not evict its own blocks; (4) scans take at
+ * most {@link #SCANS} of the threads.
  */
 public final class Prefetcher implements AutoCloseable {
 
@@ -48,6 +50,8 @@ public final class Prefetcher implements AutoCloseable {
 
   /** About the queue depth at which network disks reach their rate. */
   static final int THREADS = 64;
+
+  static final int SCANS = THREADS / 2;
 
   static final long MAX_BYTES = 16 << 20;
   public static final int JOB_KEYS = 2048;
@@ -68,6 +72,7 @@ public final class Prefetcher implements AutoCloseable {
   private static final long CLOSE_SECONDS = 10;
 
   private final AtomicLong heldBytes = new AtomicLong();
+  private final Semaphore scans = new Semaphore(SCANS);
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           THREADS,
@@ -110,6 +115,37 @@ public final class Prefetcher implements AutoCloseable {
     Job job = new Job(source, JOB_OVERHEAD + bytes);
     if (hold(job.bytes)) {
       job.join(keys);
+    }
+  }
+
+  /** Runs a scan on one of the threads. If this returns false, the scan will not run. */
+  public boolean tryScan(Runnable scan) {
+    if (!scans.tryAcquire()) {
+      return false;
+    }
+    boolean isBegun = tryExecute(scan, scans::release);
+    if (!isBegun) {
+      scans.release();
+    }
+    return isBegun;
+  }
+
+  private boolean tryExecute(Runnable work, Runnable afterwards) {
+    AtomicBoolean isTaken = new AtomicBoolean(); // a failed execute may have queued the work
+    try {
+      threads.execute(
+          () -> {
+            if (!isTaken.getAndSet(true)) {
+              try {
+                work.run();
+              } finally {
+                afterwards.run();
+              }
+            }
+          });
+      return true;
+    } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+      return isTaken.getAndSet(true);
     }
   }
 
@@ -189,22 +225,8 @@ public final class Prefetcher implements AutoCloseable {
 
     void addLane(Runnable work) {
       lanes.incrementAndGet();
-      AtomicBoolean isTaken = new AtomicBoolean(); // a failed execute may have queued the lane
-      try {
-        threads.execute(
-            () -> {
-              if (!isTaken.getAndSet(true)) {
-                try {
-                  work.run();
-                } finally {
-                  endLane();
-                }
-              }
-            });
-      } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
-        if (!isTaken.getAndSet(true)) {
-          endLane();
-        }
+      if (!tryExecute(work, this::endLane)) {
+        endLane();
       }
     }
 

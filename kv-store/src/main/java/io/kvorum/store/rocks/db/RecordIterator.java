@@ -28,6 +28,7 @@ public final class RecordIterator implements AutoCloseable {
   private final RocksDB db;
   private final FailStop failStop;
   private final SkippedDeletes skipped;
+  private final LookupCosts costs;
   private final byte[] lowest;
   private final byte[] end;
   private final Slice from;
@@ -44,11 +45,12 @@ public final class RecordIterator implements AutoCloseable {
 
   /** For a database that is read once: it keeps no block. */
   public RecordIterator(RocksDB db, FailStop failStop, byte[] from, byte[] to) {
-    this(db, failStop, new SkippedDeletes(), null, from, to, null, 0);
+    this(db, failStop, new SkippedDeletes(), new LookupCosts(), null, from, to, null, 0);
   }
 
   /**
    * @param skipped is told where a move has stepped over many deleted records
+   * @param costs is told how long the seeks take
    * @param page says whether the blocks that it reads are kept for others; null: never
    * @param maxSkipped how many obsolete records one move may skip; 0 for no limit
    */
@@ -56,6 +58,7 @@ public final class RecordIterator implements AutoCloseable {
       RocksDB db,
       FailStop failStop,
       SkippedDeletes skipped,
+      LookupCosts costs,
       @Nullable Snapshot snapshot,
       byte[] from,
       byte[] to,
@@ -64,6 +67,7 @@ public final class RecordIterator implements AutoCloseable {
     this.db = db;
     this.failStop = failStop;
     this.skipped = skipped;
+    this.costs = costs;
     this.page = page;
     this.fillsCache = page != null && page.fillsCache();
     this.isPinned = snapshot != null;
@@ -177,11 +181,14 @@ public final class RecordIterator implements AutoCloseable {
     RocksIterator moving = working();
     PerfContext counts = db.getPerfContext();
     long before = counts.getInternalDeleteSkippedCount();
+    LookupCosts.Measurement seek = weight == 1 ? costs.measure(db) : null;
     move.accept(moving);
     long deletes = counts.getInternalDeleteSkippedCount() - before;
     boolean stands = valid();
-    if (deletes >= SkippedDeletes.FEWEST) {
+    if (deletes >= SkippedDeletes.FEWEST) { // its time says nothing about the disk
       skipped.add(start, stands ? moving.key() : bound, deletes * weight);
+    } else if (seek != null) {
+      seek.close();
     }
     return stands;
   }

@@ -19,7 +19,7 @@ final class LookupCostsTest {
   private void lookUp(int times, long nanos, long bytes) {
     for (int i = 0; i < times; i++) {
       now += nanos;
-      costs.note(now - nanos, bytes, 1);
+      costs.note(now - nanos, bytes == 0 ? 0 : 1, bytes, 1);
     }
   }
 
@@ -53,6 +53,18 @@ final class LookupCostsTest {
       assertThat(costs.isCold()).isFalse();
     }
     assertThat(costs.diskReads().applyWaitNanos()).isZero();
+  }
+
+  @Test
+  void aSeekIsSlowOnlyIfEachOfItsBlocksIs() {
+    for (int i = 0; i < 64; i++) {
+      costs.note(now - 400 * MICRO, 4, 4 * BLOCK, 1);
+    }
+    assertThat(costs.isCold()).isFalse();
+    for (int i = 0; i < LookupCosts.SLOW_MISSES; i++) {
+      costs.note(now - 4 * MILLI, 4, 4 * BLOCK, 1);
+    }
+    assertThat(costs.isCold()).isTrue();
   }
 
   @Test

@@ -105,6 +105,22 @@ final class PrefetcherTest {
   }
 
   @Test
+  void scansLeaveHalfOfTheThreadsToJobs() {
+    Runnable scan = () -> disk.warm(new byte[1]);
+    for (int i = 0; i < Prefetcher.SCANS; i++) {
+      assertThat(prefetcher.tryScan(scan)).isTrue();
+    }
+    assertThat(prefetcher.tryScan(scan)).isFalse();
+    begin(500, 0);
+    until(() -> disk.reads.get() == Prefetcher.THREADS);
+
+    finish();
+    until(() -> prefetcher.tryScan(() -> {}));
+    prefetcher.close();
+    assertThat(prefetcher.tryScan(scan)).isFalse();
+  }
+
+  @Test
   void jobsBeyondTheMemoryAreDropped() {
     for (int i = 0; i < 10; i++) {
       begin(1, Prefetcher.MAX_BYTES * 3 / 10);

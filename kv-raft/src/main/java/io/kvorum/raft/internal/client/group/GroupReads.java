@@ -121,7 +121,8 @@ public class GroupReads {
   }
 
   public CompletableFuture<Scanned> scanAsync(Scan scan, ReadOptions options, Deadline deadline) {
-    return find(scan, options, deadline).thenApplyAsync(ts -> scanAt(scan, ts, deadline), readers);
+    Executor scanners = store.apply(deadline).prefetching().readers(readers);
+    return find(scan, options, deadline).thenApplyAsync(ts -> scanAt(scan, ts, deadline), scanners);
   }
 
   public MvccCursor openCursor(

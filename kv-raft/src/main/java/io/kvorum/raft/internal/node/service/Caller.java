@@ -5,6 +5,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -39,13 +40,15 @@ import java.util.function.Supplier;
  *
  * <p>Invariants: (1) open calls and feeds take at most {@link #REQUEST_BYTES}, and one call more;
  * (2) no read begins while {@link #UNSENT_BYTES} are unsent, and at most {@link #READS} run that
- * may wait; (3) after the end no read begins, and each resource is released once.
+ * may wait, or {@link #COLD_READS} in a cold store; (3) after the end no read begins, and each
+ * resource is released once.
  */
 public final class Caller implements Connection, Owner {
 
   static final long REQUEST_BYTES = 32 << 20;
   static final long UNSENT_BYTES = 256 << 10;
   static final int READS = 4;
+  static final int COLD_READS = 16;
 
   /** The memory of an open call, besides its message. */
   private static final long CALL_BYTES = 1 << 10;
@@ -54,7 +57,10 @@ public final class Caller implements Connection, Owner {
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
   private record Read(
-      Executor threads, Supplier<ResultProto> work, CompletableFuture<ResultProto> result) {}
+      Executor threads,
+      int atOnce,
+      Supplier<ResultProto> work,
+      CompletableFuture<ResultProto> result) {}
 
   private final Callers node;
   private final PeerIdentity identity;
@@ -124,7 +130,18 @@ public final class Caller implements Connection, Owner {
    * dropped, so the caller must be able to ask again.
    */
   CompletableFuture<ResultProto> read(Executor threads, Supplier<ResultProto> work) {
-    Read read = new Read(threads, work, new CompletableFuture<>());
+    return queue(new Read(threads, READS, work, new CompletableFuture<>()));
+  }
+
+  /** As {@link #read(Executor, Supplier)}, but more of these run at once if the store is cold. */
+  CompletableFuture<ResultProto> scan(
+      Executor threads, Prefetching store, Supplier<ResultProto> work) {
+    return store.isCold()
+        ? queue(new Read(store.readers(threads), COLD_READS, work, new CompletableFuture<>()))
+        : read(threads, work);
+  }
+
+  private CompletableFuture<ResultProto> queue(Read read) {
     synchronized (this) {
       if (hasEnded) {
         return CompletableFuture.failedFuture(ended());
@@ -169,7 +186,7 @@ public final class Caller implements Connection, Owner {
     while (true) {
       Read read;
       synchronized (this) {
-        if (running == READS || unsent >= UNSENT_BYTES || waiting.isEmpty()) {
+        if (waiting.isEmpty() || running >= waiting.element().atOnce() || unsent >= UNSENT_BYTES) {
           return;
         }
         running++;

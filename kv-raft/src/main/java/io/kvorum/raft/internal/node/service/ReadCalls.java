@@ -136,7 +136,8 @@ public final class ReadCalls implements AutoCloseable {
 
   private CompletableFuture<ResultProto> use(
       Caller caller, long cursor, OpenForCallers.Use<Pages, ResultProto.Builder> use) {
-    return caller.read(threads, () -> cursors.use(caller, cursor, Pages.class, use).build());
+    return caller.scan(
+        threads, prefetching, () -> cursors.use(caller, cursor, Pages.class, use).build());
   }
 
   /** Closes a cursor or a feed, if the handle belongs to one. May block. */
@@ -170,7 +171,7 @@ public final class ReadCalls implements AutoCloseable {
   private CompletableFuture<ResultProto> readLong(Caller caller, ReadProto read, Reading reading) {
     return find(read, null)
         .thenApply(ts -> inTime(read, ts, reading))
-        .thenCompose(work -> caller.read(threads, () -> work.apply(store)));
+        .thenCompose(work -> caller.scan(threads, prefetching, () -> work.apply(store)));
   }
 
   private Function<StoreReader, ResultProto> inTime(ReadProto read, long ts, Reading reading) {

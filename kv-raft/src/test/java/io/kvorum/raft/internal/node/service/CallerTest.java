@@ -8,6 +8,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,6 +121,29 @@ final class CallerTest {
     assertThat(threads).isEmpty();
     assertThat(answers).allMatch(CompletableFuture::isDone);
     assertThat(read(paused, 1)).isCompletedExceptionally();
+  }
+
+  @Test
+  void moreScansRunAtOnceInAColdStore() {
+    Queue<Runnable> prefetchers = new ArrayDeque<>();
+    Prefetching cold =
+        new Prefetching() {
+          @Override
+          public boolean isCold() {
+            return true;
+          }
+
+          @Override
+          public Executor readers(Executor usual) {
+            return prefetchers::add;
+          }
+        };
+    for (int i = 0; i < 100; i++) {
+      var unused = paused.scan(threads::add, cold, ResultProto::getDefaultInstance);
+      unused = other.scan(threads::add, Prefetching.NONE, ResultProto::getDefaultInstance);
+    }
+    assertThat(prefetchers).hasSize(Caller.COLD_READS);
+    assertThat(threads).hasSize(Caller.READS);
   }
 
   @Test
