@@ -63,7 +63,13 @@ class PartitionedGroupTest {
   void aHolderThatIgnoresTheEndOfItsLeaseIsFound() throws Exception {
     Verdict verdict = null;
     for (int i = 0; i < SEEDS_OF_THE_CONTROL && !(verdict instanceof Verdict.Violation); i++) {
-      verdict = judge(ReplicaThatKeepsItsLease.class, ChaosSetup.PLAIN.withLocalReads(), SEED + i);
+      try {
+        verdict =
+            judge(ReplicaThatKeepsItsLease.class, ChaosSetup.PLAIN.withLocalReads(), SEED + i);
+      } catch (AssertionError noticed) {
+        // A stale read of the guarded counter ends the round, and is in no history.
+        assertThat(noticed).hasMessageContaining("counter must rise with the fencing token");
+      }
     }
     assertThat(verdict).isInstanceOf(Verdict.Violation.class);
   }
