@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.ReadCounts;
@@ -136,8 +138,7 @@ public final class ReadTimestamps implements TimestampSource {
     // The state is fresh enough already, so a wait in vain is no failure.
     long patience =
         Math.min(passed.awaitedUntil() - scheduler.nanos(), deadline.remainingNanos() / 2);
-    return applied(
-            passed.upTo().index(), scheduler.deadline(Duration.ofNanos(Math.max(1, patience))))
+    return applied(passed.upTo().index(), deadline.atMost(NANOSECONDS.toMillis(patience)))
         .handle((reached, inVain) -> applied.lastCommitTs());
   }
 

@@ -145,6 +145,19 @@ class LoneLeaderTest {
     assertThat(find(STALE)).as("later reads do not wait again").isCompletedWithValue(10L);
   }
 
+  @Test
+  void aStaleReadMayHaveLessThanAMillisecondToWait() {
+    getBesideAnUnappliedWrite();
+    CompletableFuture<Long> hurried =
+        reads.find(ReadKeys.all(), STALE, scheduler.deadline(Duration.ofMillis(1)));
+    clock.advance(Duration.ofMillis(500).minusNanos(1));
+    CompletableFuture<Long> late = find(STALE);
+    clock.advance(Duration.ofMillis(2));
+
+    assertThat(hurried).isCompletedWithValue(10L);
+    assertThat(late).isCompletedWithValue(10L);
+  }
+
   private void getBesideAnUnappliedWrite() {
     commitIndex = 0;
     CompletableFuture<Long> first = find(STALE);
