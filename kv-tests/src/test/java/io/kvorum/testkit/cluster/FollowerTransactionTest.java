@@ -7,9 +7,13 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The first run of a body on a follower may read an older state. The caller never learns of it. */
@@ -17,6 +21,35 @@ import org.junit.jupiter.api.io.TempDir;
 class FollowerTransactionTest {
 
   @TempDir Path folder;
+
+  /* After a stream of writes, the leader holds a commit index back for 5 ms, for the next entry. */
+  @Test
+  @Tag("slow")
+  @Simulated
+  @DisabledIf(
+      value = "io.kvorum.testkit.cluster.IdleMirrorsTest#hasRealNodes",
+      disabledReason = "only simulated durations are exact")
+  void aBodyWaitsForNoLaterEntryToSeeTheLastCommit() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+      KvNode leader = cluster.awaitLeader();
+      ReplicatedKv follower = cluster.node(leader.id().equals("n1") ? "n2" : "n1").kv();
+      byte[] key = {1};
+      long waited = 0;
+      for (int round = 0; round < 10; round++) {
+        for (int i = 0; i < 100; i++) {
+          Commit unused = leader.kv().put(key, key);
+        }
+        follower.transact(
+            tx -> {
+              tx.put(key, key);
+              return null;
+            });
+        long committedAt = System.nanoTime();
+        waited += follower.<Long>transact(tx -> System.nanoTime()) - committedAt;
+      }
+      assertThat(Duration.ofNanos(waited / 10)).isLessThan(Duration.ofMillis(2));
+    }
+  }
 
   @Test
   void neitherAResultNorAnErrorStemsFromAnOlderState() {

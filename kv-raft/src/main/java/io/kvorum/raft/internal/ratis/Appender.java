@@ -180,6 +180,11 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   }
 
   @Override
+  public void oweNextCommit() {
+    replication.oweNextCommit();
+  }
+
+  @Override
   public void tick() {
     isTickDue = true;
     passes.request();

@@ -56,6 +56,9 @@ public final class Followers {
     /** Sends the follower the commit index now, unless it has said that it knows. */
     void triggerHeartbeat();
 
+    /** The same, as soon as the next entries that the follower gets commit. */
+    default void oweNextCommit() {}
+
     /** A heartbeat that may travel with those of other groups; null unless the follower is idle. */
     @Nullable AppendEntriesRequestProto heartbeat();
 

@@ -568,6 +568,11 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     followers.find(group(), follower).ifPresent(Followers.Follower::triggerHeartbeat);
   }
 
+  @Override
+  public void tellNextCommit(String follower) {
+    followers.find(group(), follower).ifPresent(Followers.Follower::oweNextCommit);
+  }
+
   private static Set<String> ids(Collection<RaftPeer> peers) {
     return peers.stream().map(peer -> peer.getId().toString()).collect(Collectors.toSet());
   }

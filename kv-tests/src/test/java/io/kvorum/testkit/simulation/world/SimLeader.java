@@ -519,6 +519,13 @@ final class SimLeader {
     }
   }
 
+  void tellNextCommit(String name) {
+    Follower follower = followers.get(name);
+    if (follower != null) {
+      follower.replication.oweNextCommit();
+    }
+  }
+
   boolean isSending() {
     return followers.values().stream().anyMatch(Follower::isSending);
   }

@@ -735,6 +735,13 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   }
 
   @Override
+  public void tellNextCommit(String follower) {
+    if (office != null) {
+      office.tellNextCommit(follower);
+    }
+  }
+
+  @Override
   public void abandon(String newcomer) {
     if (office != null) {
       office.abandon(newcomer);

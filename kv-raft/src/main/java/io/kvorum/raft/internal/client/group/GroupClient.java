@@ -99,7 +99,7 @@ public interface GroupClient {
    */
   default CompletableFuture<Long> unconfirmedTimestamp(Deadline deadline) {
     return timestamps()
-        .find(ReadKeys.all(), ReadOptions.atLeast(writes().lastOwnCommitTs()), deadline);
+        .find(ReadKeys.all(), ReadOptions.atLeast(writes().ownCommitToAwait()), deadline);
   }
 
   /** Whether a replica of this node relies on a lease for reads without options. */

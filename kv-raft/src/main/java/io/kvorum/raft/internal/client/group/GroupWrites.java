@@ -243,8 +243,12 @@ public final class GroupWrites {
     long unused = lastOwnCommitTs.accumulateAndGet(commitTs, Math::max);
   }
 
-  /** The newest commit of a plain write or a transaction that was submitted here; 0: none. */
-  long lastOwnCommitTs() {
+  /**
+   * The newest commit of a plain write or a transaction that was submitted here; 0: none. For a
+   * follower's transaction that is about to wait for it.
+   */
+  long ownCommitToAwait() {
+    submitter.awaitsOwnCommits();
     return lastOwnCommitTs.get();
   }
 

@@ -170,6 +170,9 @@ public interface RaftGroup {
    */
   void tellCommitIndex(String follower);
 
+  /** As {@link #tellCommitIndex}, as soon as the next entries that the follower gets commit. */
+  void tellNextCommit(String follower);
+
   /** The highest index that this replica knows to be committed, here or elsewhere. */
   default long highestCommit() {
     return Collections.max(commits().values());

@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
  * follower has heard of the commit, as the release of a lock that was just handed over. Both look
  * alike while notices go at once. So a notice waits, and the more often that was in vain, the more
  * of the following notices go at once. That number grows when more than one wait in five is in
- * vain.
+ * vain. A follower whose transactions wait for their predecessors says so with its commands, and
+ * the notice of the next entries does not wait.
  */
 
 /**
@@ -33,6 +34,8 @@ final class CommitNotice {
   private static final int WEIGHT_OF_MISS = 4;
 
   private long announced = -1;
+  private long awaited = -1;
+  private long hurried = -1; // a heartbeat may tell less than it was sent for
   private boolean lingers;
   private long lingersUntil;
   private long entriesSentAt;
@@ -61,6 +64,25 @@ final class CommitNotice {
     atOnce = misses;
     misses = Math.min(MAX_AT_ONCE, misses + WEIGHT_OF_MISS);
     return 0;
+  }
+
+  /** The follower waits for the commits up to this index. */
+  void await(long index) {
+    awaited = index;
+  }
+
+  /**
+   * Whether a notice is to go now for that reason; true once for each index.
+   *
+   * @param index committed, and confirmed by the follower
+   */
+  boolean hurries(long index) {
+    long known = Math.max(announced, hurried);
+    if (known >= Math.min(index, awaited)) {
+      return false;
+    }
+    hurried = index;
+    return true;
   }
 
   private static long lingerNanos(long commitNanos) {

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.rules;
 
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +107,8 @@ public final class Replication {
   /** The commit index that a read at the follower waits for. */
   private final AtomicLong owed = new AtomicLong(NONE);
 
+  private final AtomicBoolean awaitsNextEntries = new AtomicBoolean();
+
   /** The last entry that the follower has confirmed. It falls when the follower loses its log. */
   private volatile long held = NONE;
 
@@ -145,6 +148,11 @@ public final class Replication {
     }
     owed.accumulateAndGet(committed, Math::max);
     return true;
+  }
+
+  /** The follower is to hear at once when the next entries that it gets commit. Any thread. */
+  public void oweNextCommit() {
+    awaitsNextEntries.set(true);
   }
 
   // ---- answers -------------------------------------------------------------------------------
@@ -253,13 +261,17 @@ public final class Replication {
     }
     window.sent(next, batch.lastIndex(), bytes, now);
     notice.sent(committed, true, now);
+    if (awaitsNextEntries.getAndSet(false)) {
+      notice.await(batch.lastIndex());
+    }
     return true;
   }
 
   private void tellCommitIndex(long now) {
     long wanted = owed.get();
     long wait = CommitNotice.NEVER;
-    if (wanted > Math.max(told, link.followerCommit()) && wanted <= held) {
+    if ((wanted > Math.max(told, link.followerCommit()) && wanted <= held)
+        || notice.hurries(Math.min(held, link.commitIndex()))) {
       wait = 0;
     } else if (window.isEmpty() && held == link.lastIndex()) {
       wait = notice.waitNanos(link.commitIndex(), now);

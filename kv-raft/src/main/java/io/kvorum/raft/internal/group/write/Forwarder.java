@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -60,6 +61,7 @@ final class Forwarder {
 
   private final Peers peers;
   private final String leader;
+  private final Supplier<String> waiter;
   private final Scheduler scheduler;
 
   // guarded by this
@@ -76,7 +78,11 @@ final class Forwarder {
 
   private record Message(List<Attempt> attempts, long timeoutMillis) {}
 
-  Forwarder(Peers peers, String leader, Scheduler scheduler) {
+  /**
+   * @param waiter asked for each message, see {@link PeerRequest.Submit}
+   */
+  Forwarder(Peers peers, String leader, Supplier<String> waiter, Scheduler scheduler) {
+    this.waiter = waiter;
     this.peers = peers;
     this.leader = leader;
     this.scheduler = scheduler;
@@ -200,11 +206,13 @@ final class Forwarder {
     }
     PeerRequest request =
         sent.size() == 1
-            ? new PeerRequest.Submit(sent.get(0).command().command(), message.timeoutMillis())
+            ? new PeerRequest.Submit(
+                sent.get(0).command().command(), message.timeoutMillis(), false, waiter.get())
             : new PeerRequest.SubmitAll(
                 sent.stream().map(attempt -> attempt.command().command()).toList(),
                 message.timeoutMillis(),
-                false);
+                false,
+                waiter.get());
     scheduler.watch(
         CompletableFuture.completedFuture(request)
             .thenCompose(same -> peers.ask(leader, same))

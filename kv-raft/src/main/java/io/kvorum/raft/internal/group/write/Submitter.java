@@ -42,6 +42,8 @@ public final class Submitter {
   /* A new leader is announced. Only a client that gives up its contact is not. */
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long AWAITS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private final LeaderRoute route;
   private final Scheduler scheduler;
   private final InFlight inFlight;
@@ -60,6 +62,7 @@ public final class Submitter {
   private final AtomicBoolean awaitsNews = new AtomicBoolean();
 
   private volatile @Nullable Supplier<KvException> stopped;
+  private volatile long awaitsUntil;
 
   /**
    * @param budget limits the commands under way
@@ -77,6 +80,7 @@ public final class Submitter {
       Consumer<EntryTimes> observer) {
     this.route = route;
     this.scheduler = scheduler;
+    this.awaitsUntil = scheduler.nanos();
     this.open = new OpenCalls<>(scheduler);
     this.demand = new Demand(() -> open.all().stream().anyMatch(Submission::isOrdinary));
     this.reserve = reserve;
@@ -327,7 +331,20 @@ public final class Submitter {
   }
 
   Forwarder forwarderTo(String leader) {
-    return forwarders.computeIfAbsent(leader, id -> new Forwarder(route, id, scheduler));
+    return forwarders.computeIfAbsent(
+        leader, id -> new Forwarder(route, id, this::waiter, scheduler));
+  }
+
+  /**
+   * A transaction begins at this follower, and waits until the node's own commits are applied here.
+   * More will probably follow, so for a moment the leader is asked to tell those commits at once.
+   */
+  public void awaitsOwnCommits() {
+    awaitsUntil = scheduler.nanos() + AWAITS_NANOS;
+  }
+
+  private String waiter() {
+    return awaitsUntil - scheduler.nanos() > 0 ? route.self() : "";
   }
 
   ReserveGate reserve() {

@@ -29,9 +29,16 @@ public sealed interface PeerRequest {
    * @param timeoutMillis how long the asker will wait
    * @param mayForward whether a follower passes it on to the leader, perhaps more than once. If
    *     not, only a leader proposes it, at most once
+   * @param waiter the sender, if its replica is to hear of the commit at once; else empty. Releases
+   *     before 0.9 ignore it
    */
-  record Submit(ByteString command, long timeoutMillis, boolean mayForward)
+  record Submit(ByteString command, long timeoutMillis, boolean mayForward, String waiter)
       implements Expects<PeerAnswer.Applied> {
+
+    /** Without a waiter. */
+    public Submit(ByteString command, long timeoutMillis, boolean mayForward) {
+      this(command, timeoutMillis, mayForward, "");
+    }
 
     /** For the leader alone. */
     public Submit(ByteString command, long timeoutMillis) {
@@ -43,7 +50,7 @@ public sealed interface PeerRequest {
    * Several {@link Submit}s in one message. Releases before 0.4 refuse it as {@link
    * Refusal#INVALID}, and do nothing.
    */
-  record SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward)
+  record SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward, String waiter)
       implements Expects<PeerAnswer.Answers> {
 
     /** The most commands in one message. */
@@ -53,9 +60,16 @@ public sealed interface PeerRequest {
       commands = List.copyOf(commands);
     }
 
+    /** Without a waiter. */
+    public SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward) {
+      this(commands, timeoutMillis, mayForward, "");
+    }
+
     /** The requests that this one stands for. */
     public List<Submit> each() {
-      return commands.stream().map(one -> new Submit(one, timeoutMillis, mayForward)).toList();
+      return commands.stream()
+          .map(one -> new Submit(one, timeoutMillis, mayForward, waiter))
+          .toList();
     }
   }
 

@@ -73,11 +73,15 @@ public final class Wire {
     PeerRequest request = addressed.request();
     ByteString payload = ByteString.EMPTY;
     if (request instanceof PeerRequest.Submit submit) {
-      proto.setSubmit(submit.mayForward()).setTimeoutMillis(submit.timeoutMillis());
+      proto
+          .setSubmit(submit.mayForward())
+          .setTimeoutMillis(submit.timeoutMillis())
+          .setMember(submit.waiter());
       payload = submit.command();
     } else if (request instanceof PeerRequest.SubmitAll all) {
       proto
           .setTimeoutMillis(all.timeoutMillis())
+          .setMember(all.waiter())
           .setSubmitAll(
               SubmitAllProto.newBuilder()
                   .addAllCommands(all.commands())
@@ -182,8 +186,8 @@ public final class Wire {
     String member = name(proto.getMember());
     long millis = proto.getTimeoutMillis();
     return switch (proto.getKindCase()) {
-      case SUBMIT -> new PeerRequest.Submit(proto.getPayload(), millis, proto.getSubmit());
-      case SUBMIT_ALL -> submitAll(proto.getSubmitAll(), millis);
+      case SUBMIT -> new PeerRequest.Submit(proto.getPayload(), millis, proto.getSubmit(), member);
+      case SUBMIT_ALL -> submitAll(proto.getSubmitAll(), millis, member);
       case TERM_PROBE -> new PeerRequest.TermProbe(member);
       case READ_INDEX -> {
         ReadIndexProto read = proto.getReadIndex();
@@ -240,12 +244,13 @@ public final class Wire {
     };
   }
 
-  private static PeerRequest submitAll(SubmitAllProto all, long millis) throws IOException {
+  private static PeerRequest submitAll(SubmitAllProto all, long millis, String waiter)
+      throws IOException {
     if (all.getCommandsCount() > PeerRequest.SubmitAll.MOST) {
       throw new IOException(
           "malformed request: unexpected number of commands (" + all.getCommandsCount() + ")");
     }
-    return new PeerRequest.SubmitAll(all.getCommandsList(), millis, all.getMayForward());
+    return new PeerRequest.SubmitAll(all.getCommandsList(), millis, all.getMayForward(), waiter);
   }
 
   private static ChecksumsProto.Builder checksums(PeerAnswer.Checksums answer) {

@@ -118,6 +118,9 @@ record PeerHandlers(
   /* A client numbers its writes, so they may be passed on twice. A lease goes to the leader itself. */
   private CompletableFuture<PeerAnswer> submit(PeerRequest.Submit submit) {
     Deadline deadline = Dispatcher.deadline(submit.timeoutMillis(), submitter.scheduler());
+    if (!submit.waiter().isEmpty()) {
+      replica.server().tellNextCommit(submit.waiter());
+    }
     boolean forwards =
         submit.mayForward() && !replica.server().isElected() && !Commands.isLease(submit.command());
     return (forwards

@@ -49,6 +49,19 @@ final class CommitNoticeTest {
   }
 
   @Test
+  void onlyAwaitedCommitsAreToldAtOnce() {
+    notice.sent(4, true, now);
+    assertThat(notice.hurries(5)).isFalse();
+
+    notice.await(7);
+    assertThat(notice.hurries(4)).as("told by the append").isFalse();
+    assertThat(notice.hurries(6)).isTrue();
+    assertThat(notice.hurries(6)).as("although no heartbeat could tell it").isFalse();
+    assertThat(notice.hurries(8)).isTrue();
+    assertThat(notice.hurries(9)).isFalse();
+  }
+
+  @Test
   void aRareGapInAStreamCostsOneHeartbeat() {
     commit(1_000, i -> i % 20 != 0);
     assertThat(heartbeats).isEqualTo(50);

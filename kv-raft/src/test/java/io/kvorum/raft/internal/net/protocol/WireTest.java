@@ -40,7 +40,9 @@ class WireTest {
       List.of(
           new PeerRequest.Submit(BODY, 258),
           new PeerRequest.Submit(ByteString.EMPTY, 0, true),
+          new PeerRequest.Submit(BODY, 258, false, "n2"),
           new PeerRequest.SubmitAll(List.of(BODY, ByteString.EMPTY), 258, true),
+          new PeerRequest.SubmitAll(List.of(BODY, BODY), 258, false, "n2"),
           new PeerRequest.TermProbe(""),
           new PeerRequest.ReadIndex("n2", 5, false),
           new PeerRequest.ReadIndex("n2", 5, true, OptionalLong.of(0)),
