@@ -16,8 +16,11 @@ final class CacheTraffic {
   /** There is one look for each of these parts of the cache that passes. */
   private static final int LOOKS = 64;
 
-  /** The process may grow by this part of the cache between two trims. */
-  private static final int UNTRIMMED_SHARE = 8;
+  /**
+   * The process may grow by this part of the cache between two trims. A steady load fills the holes
+   * of a trim again, which are about an eighth.
+   */
+  private static final int UNTRIMMED_SHARE = 4;
 
   private static final long MIN_UNTRIMMED = 8L << 20;
 
