@@ -267,10 +267,7 @@ final class HotKeyTest {
                 assertThat(error instanceof CompletionException ? error.getCause() : error)
                     .isInstanceOf(WriteConflictException.class));
     assertThat(stores.get(0).get(key)).isEqualTo(Codec.int64().encode((long) commits));
-    // A known gap, which this case meets: a node that gets no turn for half of the timeout takes
-    // its queue for one that stands still. Its callers then leave, and run about twice each.
-    int outOfTurn = sharded ? 2 * calls / stores.size() : 0;
-    assertThat(lateRuns.get()).as("runs in the second half").isBetween(1, commits + outOfTurn);
+    assertThat(lateRuns.get()).as("runs in the second half").isBetween(1, commits);
   }
 
   @ParameterizedTest

@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest.Turn.Step;
 import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,14 +21,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets nodes take turns on a key. The leader grants them from memory, first to the node with the
- * oldest call. Nodes report ages, not times, so no clocks are compared. A grant is advice: the
- * state machine still checks every transaction. So a node goes on without one when the leader is
- * away, is too old to know turns, or does not answer. Thread-safe; never blocks.
+ * oldest call, unless another has waited long. Nodes report ages, not times, so no clocks are
+ * compared. A grant is advice: the state machine still checks every transaction. So a node goes on
+ * without one when the leader is away, is too old to know turns, or does not answer. Thread-safe;
+ * never blocks.
  */
 final class KeyWaitCoordinator {
 
   /** How long a node waits for a grant. */
   private static final long TIMEOUT_NANOS = 3 * KeyWaitQueue.MAX_NANOS;
+
+  /**
+   * How long older calls may pass a request. A node sees the key advance only in its own turns, and
+   * its callers would leave a queue that seems to stand still.
+   */
+  private static final long PASSED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** How long a key counts as contended after a node has lost in its own turn. */
   private static final long CONTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -194,12 +202,11 @@ final class KeyWaitCoordinator {
       if (all.open.isEmpty()) {
         requests.remove(key);
       } else if (hadTurn) {
-        Asked oldest =
-            Collections.min(all.open.values(), (a, b) -> Long.signum(a.since() - b.since()));
-        all.granted = oldest.number();
+        Asked due = due(all.open.values(), now);
+        all.granted = due.number();
         all.grantedAt = now;
-        all.lapse = scheduler.after(KeyWaitQueue.MAX_NANOS, () -> end(key, oldest.number()));
-        next = oldest;
+        all.lapse = scheduler.after(KeyWaitQueue.MAX_NANOS, () -> end(key, due.number()));
+        next = due;
       }
     }
     for (Asked asked : ended) {
@@ -209,6 +216,13 @@ final class KeyWaitCoordinator {
     if (next != null) {
       grant(next);
     }
+  }
+
+  private static Asked due(Collection<Asked> byArrival, long now) {
+    Asked first = byArrival.iterator().next();
+    return now - first.arrived() >= PASSED_NANOS
+        ? first
+        : Collections.min(byArrival, (a, b) -> Long.signum(a.since() - b.since()));
   }
 
   /* A host that is paused or lost ends no connection, but it waits no longer than its timeout. */

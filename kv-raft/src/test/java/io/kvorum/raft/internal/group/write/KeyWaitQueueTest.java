@@ -210,6 +210,27 @@ final class KeyWaitQueueTest {
   }
 
   @Test
+  void aNodeGetsATurnBesideTheOlderBacklogsOfOthers() {
+    List<KeyWaitQueue> busy = List.of(node("n1", running), node("n2", running));
+    List<KeyWaitQueue.Place> backlog = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      backlog.add(join(busy.get(i % 2), running.nanos()));
+    }
+    clock.advance(Duration.ofMillis(1));
+    KeyWaitQueue.Place young =
+        node("n3", running).join(KEY, running.nanos(), true, TimeUnit.SECONDS.toNanos(1));
+    while (!young.reached().isDone()) {
+      KeyWaitQueue.Place served =
+          backlog.stream().filter(place -> place.reached().isDone()).findFirst().orElseThrow();
+      backlog.remove(served);
+      clock.advance(Duration.ofMillis(20));
+      served.leave(DONE, null);
+    }
+    assertThat(young.reached()).isCompletedWithValue(null);
+    assertThat(backlog).as("it runs alone").isNotEmpty().noneMatch(old -> old.reached().isDone());
+  }
+
+  @Test
   void aQueueThatStandsStillIsLeftAfterHalfOfTheTime() {
     KeyWaitQueue leader = node("n1", running);
     KeyWaitQueue.Place first = join(leader, running.nanos());
