@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.internal.DiskReads;
@@ -23,6 +24,8 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -46,6 +49,7 @@ class ColdNodeTest implements Prefetching {
   private KvNode node;
   private final List<Integer> ofCalls = new CopyOnWriteArrayList<>();
   private final List<Integer> ofMessages = new CopyOnWriteArrayList<>();
+  private final AtomicInteger scans = new AtomicInteger();
   private volatile DiskReads diskReads = DiskReads.NONE;
 
   @Override
@@ -61,6 +65,14 @@ class ColdNodeTest implements Prefetching {
   @Override
   public void begin(Supplier<List<byte[]>> keys, long bytes) {
     ofMessages.add(keys.get().size());
+  }
+
+  @Override
+  public Executor readers(Executor usual) {
+    return scan -> {
+      scans.incrementAndGet();
+      usual.execute(scan);
+    };
   }
 
   @Override
@@ -124,6 +136,19 @@ class ColdNodeTest implements Prefetching {
       assertThat(ofMessages).as("its entry in the log").anyMatch(keys -> keys >= ROWS);
     }
     assertThat(table.getAll(List.of(1, 2))).hasSize(2);
+  }
+
+  @Test
+  void scansThatAreAsynchronousOrAClientsRunWhereTheStoreSays() {
+    byte[] key = "k".getBytes(UTF_8);
+    node.kv().put(key, key);
+    try (KvorumClient client = KvorumClient.builder().seeds(cluster.address(node.id())).start()) {
+      int before = scans.get();
+      assertThat(node.kv().scanAsync(KeyRange.prefix(key), 5).join()).hasSize(1);
+      assertThat(scans).hasValue(before + 1);
+      assertThat(client.kv().scan(KeyRange.prefix(key), 5)).hasSize(1);
+      assertThat(scans).hasValueGreaterThan(before + 1);
+    }
   }
 
   @Test

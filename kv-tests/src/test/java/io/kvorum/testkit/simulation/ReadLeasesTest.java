@@ -388,7 +388,7 @@ final class ReadLeasesTest {
     /* Each new leader grants new leases, whose answers overtake the entries. */
     private void slowLink(Machine holder) {
       Runnable repair = nodes.cluster.network.delay(holder.name, MILLISECONDS.toNanos(25));
-      for (int i = 0; i < 3; i++) {
+      for (int i = 0; i < 8; i++) {
         Machine successor =
             nodes.followers().stream()
                 .filter(each -> !each.equals(holder))
