@@ -60,7 +60,7 @@ final class CountedBlock {
 
   void change(byte @Nullable [] replaced, byte[] version) {
     written(VersionBytes.commitTs(version));
-    state = state.after(replaced, version);
+    state = state.after(replaced, version, lastWriteTs);
   }
 
   /** One block for this one and the one that begins at its end. */
@@ -94,8 +94,11 @@ final class CountedBlock {
       return count;
     }
 
-    /* A key that has expired is never taken off, so its block stays unknown until it is walked. */
-    private State after(byte @Nullable [] replaced, byte[] version) {
+    /*
+     * A key that has expired is never taken off, so its block stays unknown until it is walked. The
+     * changes of a batch come key by key, so later ones may have come before this one.
+     */
+    private State after(byte @Nullable [] replaced, byte[] version, long lastWriteTs) {
       long ts = VersionBytes.commitTs(version);
       boolean isLive = VersionBytes.isLiveAt(version, ts);
       boolean wasLive = replaced != null && VersionBytes.isLiveAt(replaced, ts);
@@ -104,7 +107,7 @@ final class CountedBlock {
       long left = expiring + (expires ? 1 : 0) - (wasExpiring ? 1 : 0);
       long count = newest + (isLive ? 1 : 0) - (wasLive ? 1 : 0);
       if (wasExpiring && left == 0) { // an older reader must still be told of the expiry
-        return new State(count, Math.max(since, ts), KeySource.NEVER, 0, new long[0]);
+        return new State(count, Math.max(since, lastWriteTs), KeySource.NEVER, 0, new long[0]);
       }
       long until = expires ? Math.min(firstExpiry, VersionBytes.expireAt(version)) : firstExpiry;
       if (isLive == wasLive) {

@@ -7,16 +7,20 @@ import io.kvorum.api.internal.range.KeySource;
 import io.kvorum.store.codec.VersionBytes;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/** Two blocks hear of random writes, and are joined at some moment. */
+/** Two blocks hear of batches of random writes, key by key, and are joined at some moment. */
 class CountedBlockProperties {
   private static final int KEYS = 8;
   private static final int WRITES = 150;
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Change(int key, byte[] replaced, byte[] version) {}
 
   @Property(tries = 100, shrinking = ShrinkingMode.OFF)
   void whatABlockClaimsToKnowIsTrue(@ForAll long seed) {
@@ -29,6 +33,7 @@ class CountedBlockProperties {
     Arrays.fill(versions, VersionBytes.tombstone(0));
     List<byte[][]> history = new ArrayList<>();
     history.add(versions.clone());
+    List<Change> batch = new ArrayList<>();
     for (int ts = 1; ts <= WRITES; ts++) {
       int key = random.nextInt(KEYS);
       long expireAt = random.nextInt(writesPerExpiry) == 0 ? ts + random.nextInt(40) : 0;
@@ -36,9 +41,17 @@ class CountedBlockProperties {
           random.nextBoolean()
               ? VersionBytes.tombstone(ts)
               : VersionBytes.put(ts, new byte[0], expireAt);
-      (key < KEYS / 2 ? lower : upper).change(versions[key], version);
+      batch.add(new Change(key, versions[key], version));
       versions[key] = version;
       history.add(versions.clone());
+      if (ts != joinedAt && random.nextInt(3) > 0) {
+        continue;
+      }
+      batch.sort(Comparator.comparingInt(Change::key));
+      for (Change change : batch) {
+        (change.key < KEYS / 2 ? lower : upper).change(change.replaced, change.version);
+      }
+      batch.clear();
       if (ts == joinedAt) {
         lower = lower.joinedWith(upper);
         upper = lower;
