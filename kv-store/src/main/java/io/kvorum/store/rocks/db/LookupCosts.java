@@ -15,7 +15,9 @@ import org.rocksdb.RocksDB;
  * read from a file. RocksDB's Statistics would tell that too, but cost each call several clocks.
  *
  * Only misses are judged, so a hit that waited for a core says nothing. A miss that the page cache
- * serves is too short to be preempted often, and one slow miss in ten makes a slow disk.
+ * serves is too short to be preempted often, and one slow miss in ten makes a slow disk. But a read
+ * of a fast disk gives up its core, and may wait long to get one back. Prefetching would only add to
+ * that shortage. So a sample of the slow misses is compared with the thread's wait for a core.
  *
  * A measurement takes a few native calls and the clock. So only a sample of the lookups is measured
  * until some are slow, and each sample counts for those that were left out. Threads update the history
@@ -40,6 +42,11 @@ public final class LookupCosts {
   /** Of the last 64 misses. */
   static final int SLOW_MISSES = 6;
 
+  /**
+   * If so many of the last 32 sampled slow misses have only waited for a core, the disk is fast.
+   */
+  static final int CORE_WAITS = 24;
+
   /** After so long without a slow miss, the store's reads fit its caches again. */
   static final long COLD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -51,6 +58,7 @@ public final class LookupCosts {
 
   private volatile Mode mode = Mode.USUAL;
   private volatile long history; // one bit for each of the last misses; 1 is slow
+  private volatile int causes; // one bit for each of the last sampled slow misses; 1 is a core
   private volatile long lastSlowAt;
   private volatile boolean measuresAll;
   private volatile long longReadBytes;
@@ -70,7 +78,11 @@ public final class LookupCosts {
 
   /** Whether enough of the last misses were slow, however long ago. */
   public boolean isDiskSlow() {
-    return mode == Mode.USUAL ? Long.bitCount(history) >= SLOW_MISSES : mode == Mode.FORCED;
+    return mode == Mode.USUAL ? hasSlowMisses() : mode == Mode.FORCED;
+  }
+
+  private boolean hasSlowMisses() {
+    return Long.bitCount(history) >= SLOW_MISSES && Integer.bitCount(causes) < CORE_WAITS;
   }
 
   /** Whether the disk is slow, and a lookup has just waited for it. */
@@ -127,12 +139,11 @@ public final class LookupCosts {
 
   /** To be called before a lookup. Null if this one is not measured. */
   @Nullable Measurement measure(RocksDB db) {
+    boolean isSampled = ThreadLocalRandom.current().nextInt(SAMPLE) == 0;
     if (measuresAll) {
-      return new Measurement(db.getPerfContext(), 1);
+      return new Measurement(db.getPerfContext(), 1, isSampled ? CoreWaits.nanos() : -1);
     }
-    return ThreadLocalRandom.current().nextInt(SAMPLE) == 0
-        ? new Measurement(db.getPerfContext(), SAMPLE)
-        : null;
+    return isSampled ? new Measurement(db.getPerfContext(), SAMPLE, -1) : null;
   }
 
   /**
@@ -141,24 +152,32 @@ public final class LookupCosts {
    * @param blocks read from files, one after the other
    * @param bytes of those blocks
    * @param weight how many lookups it stands for
+   * @return by how much it was a slow miss; negative if it was none
    */
-  void note(long begunAt, long blocks, long bytes, int weight) {
+  long note(long begunAt, long blocks, long bytes, int weight) {
     calmDown(begunAt);
     if (bytes <= 0) {
-      return;
+      return -1;
     }
     long now = nanos();
-    boolean isSlow = now - begunAt >= SLOW_NANOS * blocks + NANOS_PER_BYTE * bytes;
+    long excess = now - begunAt - SLOW_NANOS * blocks - NANOS_PER_BYTE * bytes;
+    boolean isSlow = excess >= 0;
     misses.add(weight);
     history = history << 1 | (isSlow ? 1 : 0);
     longReadBytes = Math.max(bytes, longReadBytes / 16 * 15);
     if (isSlow) {
       lastSlowAt = now;
       measuresAll = Long.bitCount(history) > 1; // a lone one has probably waited for a core
-      if (Thread.currentThread().equals(applier) && Long.bitCount(history) >= SLOW_MISSES) {
+      if (Thread.currentThread().equals(applier) && hasSlowMisses()) {
         applyWaits.add(now, now - begunAt); // unweighted: one long wait is no trend
       }
     }
+    return excess;
+  }
+
+  /** Notes how long a slow miss has waited for a core, beside the result of {@link #note}. */
+  void noteCause(long excess, long coreWaitNanos) {
+    causes = causes << 1 | (coreWaitNanos > excess ? 1 : 0);
   }
 
   /* Goes back to sampling once the last slow miss is long ago. */
@@ -174,9 +193,11 @@ public final class LookupCosts {
     private final int weight;
     private final long blocksBefore;
     private final long bytesBefore;
+    private final long coreWaitsBefore; // negative if they were not asked for
     private final long begunAt = nanos();
 
-    private Measurement(PerfContext counts, int weight) {
+    private Measurement(PerfContext counts, int weight, long coreWaitsBefore) {
+      this.coreWaitsBefore = coreWaitsBefore;
       this.counts = counts;
       this.weight = weight;
       this.blocksBefore = counts.getBlockReadCount();
@@ -186,7 +207,11 @@ public final class LookupCosts {
     @Override
     public void close() {
       long blocks = counts.getBlockReadCount() - blocksBefore;
-      note(begunAt, blocks, blocks == 0 ? 0 : counts.getBlockReadByte() - bytesBefore, weight);
+      long bytes = blocks == 0 ? 0 : counts.getBlockReadByte() - bytesBefore;
+      long excess = note(begunAt, blocks, bytes, weight);
+      if (excess >= 0 && coreWaitsBefore >= 0) {
+        noteCause(excess, CoreWaits.nanos() - coreWaitsBefore);
+      }
     }
   }
 }

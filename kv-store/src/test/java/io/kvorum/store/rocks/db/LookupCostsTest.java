@@ -3,7 +3,10 @@ package io.kvorum.store.rocks.db;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** When a store counts as cold, on a clock of the test. */
@@ -53,6 +56,36 @@ final class LookupCostsTest {
       assertThat(costs.isCold()).isFalse();
     }
     assertThat(costs.diskReads().applyWaitNanos()).isZero();
+  }
+
+  private void missWithCoreWait(int times, long diskNanos) {
+    for (int i = 0; i < times; i++) {
+      now += diskNanos + 5 * MILLI;
+      costs.noteCause(costs.note(now - diskNanos - 5 * MILLI, 1, BLOCK, 1), 5 * MILLI);
+    }
+  }
+
+  @Test
+  void busyCoresMakeNoFastDiskSlowAndHideNoSlowOne() {
+    missWithCoreWait(LookupCosts.CORE_WAITS, 130 * MICRO);
+    assertThat(costs.isCold()).isFalse();
+    costs.setApplier(Thread.currentThread());
+    missWithCoreWait(100, 130 * MICRO);
+    assertThat(costs.diskReads().applyWaitNanos()).isZero();
+
+    missWithCoreWait(Integer.SIZE - LookupCosts.CORE_WAITS + 1, MILLI);
+    assertThat(costs.isCold()).isTrue();
+  }
+
+  @Test
+  void aThreadsWaitForACoreIsNotItsSleep() throws InterruptedException {
+    assumeTrue(Files.exists(Path.of("/proc/thread-self/schedstat")));
+    long begun = System.nanoTime();
+    long before = CoreWaits.nanos();
+    Thread.sleep(50);
+    long waited = CoreWaits.nanos() - before;
+    assertThat(before).isNotNegative();
+    assertThat(waited).isBetween(0L, System.nanoTime() - begun - 40 * MILLI);
   }
 
   @Test
