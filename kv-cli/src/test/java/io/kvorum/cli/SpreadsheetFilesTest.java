@@ -165,6 +165,8 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       note   | 3/2027            | 01.03.2027
       note   | 1/2               | 02-Jan
       note   | 1.10              | 01. Okt
+      note   | 5-1               | 05-sty
+      note   | 3-12              | 03-DEC
       note   | 1234567           | 1.23E+06
       amount | 1234567.89        | 1.23E+06
       note   | 12:30:15.5        | 12:30:15.50

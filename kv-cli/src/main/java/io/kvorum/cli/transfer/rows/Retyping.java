@@ -9,6 +9,7 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.charset.Charset;
+import java.text.DateFormatSymbols;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.temporal.ChronoField;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,12 +64,8 @@ final class Retyping {
           "(\\d\\d[-.]\\d\\d[-.]|\\d+/\\d+/|\\d+[- ]\\p{L}+[- ]|\\p{L}+ \\d+,? )\\d{2,4}( .+)?");
   private static final Pattern SHORT_YEAR = Pattern.compile("^(\\d\\d?\\D\\d\\d?\\D)(\\d\\d?)\\b");
   private static final Pattern HALF_DATE = Pattern.compile("0?(\\d{1,4})[-./]0?(\\d{1,4})\\.?");
-  // In the languages of TRUTH, and the Nordic ones.
-  private static final String MONTH =
-      "(?iu:jan|ene|gen|feb|fev|mar|m\u00e4r|mrz|mrt|apr|abr|avr|may|mai|maj|mag|mei|jun|giu|jul|lug"
-          + "|aug|ago|sep|set|oct|okt|out|ott|nov|dec|dez|des|dic)";
   private static final Pattern NAMED_MONTH =
-      Pattern.compile("(\\d\\d?)(?:-|\\. )" + MONTH + "|" + MONTH + "[- ](\\d\\d)");
+      Pattern.compile("(\\d\\d?)(?:-|\\. )\\p{L}{3}|\\p{L}{3}[- ](\\d\\d)");
   private static final Pattern YEAR_AND_MONTH =
       Pattern.compile("(\\d{4})[-./]0?(\\d\\d?)|0?(\\d\\d?)[-./](\\d{4})");
   private static final Pattern FIRST_OF_MONTH = Pattern.compile(" (\\d{4})-0?(\\d+)-01T00:00$");
@@ -272,7 +270,7 @@ final class Retyping {
     Matcher half = HALF_DATE.matcher(cell);
     if (ISO_DATE.matcher(cell).matches()) {
       meanings.add("iso " + cell);
-    } else if (named.matches()) {
+    } else if (named.matches() && Months.isName(cell.replaceAll("\\P{L}", ""))) {
       meanings.add("named " + Integer.valueOf(Objects.toString(named.group(1), named.group(2))));
     } else if (LOCAL_DATE.matcher(cell).matches() && !dates(cell).isEmpty()) {
       for (String date : dates(cell)) {
@@ -311,5 +309,23 @@ final class Retyping {
   /* A time of day, alone or after a date that begins with the year. */
   private static @Nullable Temporal time(String text) {
     return TIME.matcher(text).matches() ? TimeText.parse(text, Order.DMY) : null;
+  }
+
+  /** A class of its own, because the names take long to load. */
+  private static final class Months {
+    private static final Set<String> NAMES =
+        Stream.concat(
+                Stream.of(
+                    "mrz", "m\u00e4r", "f\u00e9v", "ao\u00fb"), // only spreadsheets write these
+                Stream.of(Locale.getAvailableLocales())
+                    .filter(locale -> locale.getCountry().isEmpty())
+                    .flatMap(locale -> Stream.of(new DateFormatSymbols(locale).getShortMonths())))
+            .map(name -> name.replace(".", "").toLowerCase(Locale.ROOT))
+            .collect(Collectors.toUnmodifiableSet());
+
+    /** Whether a word is the short name of a month, in any language. */
+    static boolean isName(String word) {
+      return NAMES.contains(word.toLowerCase(Locale.ROOT));
+    }
   }
 }
