@@ -18,9 +18,14 @@ final class ListedKeys {
   /** Each request of a merge seeks all its ranges again, so a merge gets at most so many. */
   private static final int MERGED_RANGES = 256;
 
+  private static final long MAX_POSTPONED_BYTES = 8 << 20;
+  private static final int KEY_OVERHEAD = 64;
+
   private final ListingWalk newest;
   private final Queue<KeySelection> parts;
   private final List<KeyValue> waiting = new ArrayList<>();
+  private final List<KeyValue> postponed = new ArrayList<>();
+  private long room = MAX_POSTPONED_BYTES;
   private @Nullable ListingWalk snapshot;
   private boolean isSnapshotUnused;
   private byte @Nullable [] last;
@@ -42,6 +47,11 @@ final class ListedKeys {
     while (true) {
       try {
         fill(count + 1); // one more shows whether a step follows
+        if (waiting.isEmpty()) {
+          waiting.addAll(postponed);
+          postponed.clear();
+          room = 0;
+        }
         return List.copyOf(waiting.subList(0, Math.min(count, waiting.size())));
       } catch (RuntimeException e) {
         hits = null;
@@ -57,8 +67,22 @@ final class ListedKeys {
     waiting.subList(0, count).clear();
   }
 
+  /** False once the postponed keys take too much memory, or have their turn. */
+  boolean canPostpone() {
+    return room > 0;
+  }
+
+  /** Puts the next keys off until all others are dropped. */
+  void postpone(int count) {
+    for (KeyValue key : waiting.subList(0, count)) {
+      postponed.add(key);
+      room -= EntryPages.bytesOf(key) + KEY_OVERHEAD;
+    }
+    drop(count);
+  }
+
   boolean isExhausted() {
-    return parts.isEmpty() && waiting.isEmpty();
+    return parts.isEmpty() && waiting.isEmpty() && postponed.isEmpty();
   }
 
   private void fill(int count) {

@@ -6,6 +6,7 @@ import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
+import io.kvorum.api.internal.TransactionInternals;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +59,8 @@ record ListingRemoval(
         .filter(
             hit ->
                 (!mayBeKept || isListed(stateIn(tx), hit.entry()))
-                    && !remove(tx, hit.entry()).isEmpty(),
+                    && passes(hit.entry())
+                    && !owner.remove(tx, hit.entry().key()).isEmpty(),
             walk.time())
         .count(walk.time());
   }
@@ -73,9 +75,41 @@ record ListingRemoval(
       Progress progress = loop.commit((tx, step) -> step(tx, step, next));
       listed.drop(progress.seen);
       removed += progress.removed;
+      if (loop.wasRepeated()) {
+        passExpiring(loop, listed);
+      }
     } while (!listed.isExhausted());
     loop.finished();
     return removed;
+  }
+
+  /* Otherwise the steps would follow the expiries of a log, for as long as its rows live. */
+  private void passExpiring(StepLoop loop, ListedKeys listed) {
+    for (int passed = STEP_ENTRIES; passed == STEP_ENTRIES; ) {
+      List<KeyValue> next = loop.read(() -> listed.peek(STEP_ENTRIES));
+      if (next.isEmpty() || !listed.canPostpone()) {
+        return;
+      }
+      List<byte[]> keys = next.stream().map(walk.keys()::targetOf).toList();
+      passed = loop.read(() -> owner.store().transact(tx -> countExpiring(tx, keys)));
+      listed.postpone(passed);
+    }
+  }
+
+  /* The leading keys whose rows are gone, or about to expire. Only advice, so no read is checked. */
+  private static int countExpiring(Transaction tx, List<byte[]> keys) {
+    int count = 0;
+    while (count < keys.size()) {
+      for (KeyValue row : KeyPages.first(tx, keys.subList(count, keys.size()), true)) {
+        if (row != null
+            && !Step.isAboutToExpire(
+                TransactionInternals.of(tx).expireAtCovered(row.key()), tx.readTimestamp())) {
+          return count;
+        }
+        count++;
+      }
+    }
+    return count;
   }
 
   private Progress step(Transaction tx, Step step, List<KeyValue> listed) {
@@ -92,7 +126,8 @@ record ListingRemoval(
         if (!hasRoom) {
           break;
         } else if (row != null && isListed(state, row)) {
-          List<byte[]> deleted = remove(tx, row);
+          List<byte[]> deleted =
+              step.ask(() -> passes(row)) ? owner.remove(tx, row.key()) : List.of();
           removed += deleted.isEmpty() ? 0 : 1;
           deleted.forEach(key -> step.addBytes(key.length + KEY_OVERHEAD));
         } else {
@@ -139,9 +174,7 @@ record ListingRemoval(
     return isListed;
   }
 
-  private List<byte[]> remove(Transaction tx, KeyValue row) {
-    return filter == null || filter.test(Hits.Hit.of(row))
-        ? owner.remove(tx, row.key())
-        : List.of();
+  private boolean passes(KeyValue row) {
+    return filter == null || filter.test(Hits.Hit.of(row));
   }
 }

@@ -34,6 +34,7 @@ public final class KeyPages {
           || (!page.isEmpty() && TransactionInternals.of(tx).needsRequest(key))) {
         break;
       }
+      bytes += key.length;
       try {
         byte[] value = areCovered ? TransactionInternals.of(tx).getCovered(key) : tx.get(key);
         page.add(value == null ? null : new KeyValue(key, value));

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
+
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The room in one run of a transaction of a {@link StepLoop}. An item is never split, so rows that
@@ -11,6 +15,8 @@ import java.util.function.ToLongFunction;
  * its first item.
  */
 public final class Step {
+  private static final long ABOUT_TO_EXPIRE = 2_000L << LOGICAL_BITS;
+
   private final int maxItems;
   private final long maxBytes;
   private final long maxNanos;
@@ -19,12 +25,21 @@ public final class Step {
   private long bytes;
   private long begun;
   private boolean isCut;
+  private @Nullable RuntimeException ofUser;
 
   Step(int maxItems, long maxBytes, long maxNanos, LongSupplier clock) {
     this.maxItems = maxItems;
     this.maxBytes = maxBytes;
     this.maxNanos = maxNanos;
     this.clock = clock;
+  }
+
+  /**
+   * Whether an entry may expire before a step commits. In a log with a time to live the first row
+   * always does, and a transaction that has read it would lose. So work passes such leading rows.
+   */
+  public static boolean isAboutToExpire(long expireAt, long readTimestamp) {
+    return expireAt != 0 && expireAt - readTimestamp <= ABOUT_TO_EXPIRE;
   }
 
   /** The most items of this run, for a body that reads them ahead. */
@@ -56,6 +71,20 @@ public final class Step {
       addBytes(bytesOf.applyAsLong(waiting.get(count++)));
     }
     return waiting.subList(0, count);
+  }
+
+  /** Runs code of the user. If that throws, the step is neither halved nor repeated. */
+  public boolean ask(BooleanSupplier user) {
+    try {
+      return user.getAsBoolean();
+    } catch (RuntimeException e) {
+      ofUser = e;
+      throw e;
+    }
+  }
+
+  boolean isOfUser(RuntimeException failure) {
+    return failure.equals(ofUser);
   }
 
   int items() {

@@ -61,6 +61,7 @@ public final class StepLoop {
   private long logged;
   private long lastCommitTs;
   private boolean hasCommitted;
+  private boolean wasRepeated;
 
   /**
    * @param work for the log, such as {@code the build of index "a" of table "b"}
@@ -127,7 +128,9 @@ public final class StepLoop {
         failure = e;
       }
       Supplier<T> result = attempt.result;
-      if (failure instanceof OutcomeUnknownException unknown && result != null) {
+      if (attempt.step != null && attempt.step.isOfUser(failure)) {
+        throw failure;
+      } else if (failure instanceof OutcomeUnknownException unknown && result != null) {
         if (attempt.isCommitted || resolvesAsCommitted(unknown, failures)) {
           return committed(attempt, result.get());
         }
@@ -157,6 +160,11 @@ public final class StepLoop {
   /** The timestamp of the last step that has written; 0 if there is none. */
   public long lastCommitTs() {
     return lastCommitTs;
+  }
+
+  /** Whether the body of the last step has run more than once in the call that committed. */
+  public boolean wasRepeated() {
+    return wasRepeated;
   }
 
   /** Logs the end of work whose progress was logged. */
@@ -190,6 +198,7 @@ public final class StepLoop {
 
   private <T extends @Nullable Object> T committed(Attempt<T> attempt, T result) {
     hasCommitted = true;
+    wasRepeated = attempt.runs > 1;
     items += attempt.items();
     long reached = attempt.step != null && attempt.step.isCut() ? attempt.items() : size;
     long grown = attempt.runs == 1 ? 2 * reached : reached + 1 + reached / 8;

@@ -78,6 +78,28 @@ class ExpiringWorkTest {
   }
 
   @Test
+  void aRemoval() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Event> events =
+          Table.builder("t", Event.class, "id", Integer.class)
+              .index("tenant", "tenant")
+              .open(slow(app.kv(0)));
+      Instances.atomically(
+          app.kv(0),
+          tx -> {
+            for (int id = 0; id < ROWS; id++) {
+              events.in(tx).insert(new Event(id, "a"), lifeOf(id));
+            }
+          });
+
+      long removed = events.entriesBy("tenant").filter(row -> row.getKey() != 290).removeAll();
+
+      assertThat(removed).isGreaterThan(ROWS / 2);
+      assertThat(events.entries().map(KvEntry::getKey).stream()).containsExactly(290);
+    }
+  }
+
+  @Test
   void aRewriteOfAMap() {
     try (Instances app = new Instances(Setup.NODES)) {
       KvMap<Integer, String> old = app.kv(0).map("m/", Codec.int32(), Codec.utf8());

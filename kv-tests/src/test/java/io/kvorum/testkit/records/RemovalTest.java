@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
@@ -150,6 +153,37 @@ class RemovalTest {
 
     assertThat(slow.removeAll()).isPositive();
     assertThat(ids()).isEmpty();
+  }
+
+  @Test
+  void aFilterThatThrowsEndsTheCallAndItsStepRemovesNothing() {
+    sessions.putAll(IntStream.range(0, 100).mapToObj(id -> new Session(id, "ann", id)).toList());
+    for (RuntimeException failure :
+        List.of(
+            new InvalidArgumentException("its own"), new UnavailableException("its own", null))) {
+      AtomicInteger tested = new AtomicInteger();
+      KvListing<?> failing =
+          sessions
+              .entries()
+              .filter(
+                  row -> {
+                    if (tested.incrementAndGet() == 90) {
+                      throw failure;
+                    }
+                    return true;
+                  });
+      assertThatThrownBy(failing::removeAll).isSameAs(failure);
+      assertThat(ids()).hasSize(100);
+    }
+  }
+
+  @Test
+  void itRemovesKeysOfTheGreatestLength() {
+    KvMap<String, String> map = kv.map("m/", Codec.utf8(), Codec.utf8());
+    for (int i = 1_000; i < 1_520; i++) {
+      map.put(i + "x".repeat(MvccStore.MAX_KEY_BYTES - 6), "");
+    }
+    assertThat(map.entries().removeAll()).isEqualTo(520);
   }
 
   @Test

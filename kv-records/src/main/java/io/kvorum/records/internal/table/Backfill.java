@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
-
 import io.kvorum.api.CodecException;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
@@ -33,14 +31,11 @@ public final class Backfill<R extends Record> {
    * conflict. The transaction reads each of these rows, and replaces the state from which they were
    * listed. Of several runners only one can do that, which makes each row's writes commit once.
    *
-   * In a log with a time to live, the first row is always about to expire, and a transaction that
-   * has read it would lose. So leading rows of that kind are put off to the end, where they are gone
-   * or renewed.
+   * Leading rows that are about to expire are put off to the end, where they are gone or renewed.
    */
 
   private static final int STEP_ROWS = 500;
   private static final int STEP_BYTES = 1 << 20;
-  private static final long ABOUT_TO_EXPIRE = 2_000L << LOGICAL_BITS;
 
   // Beyond these bounds, a step takes expiring rows like any others.
   private static final int MAX_POSTPONED_ROWS = 100_000;
@@ -139,8 +134,7 @@ public final class Backfill<R extends Record> {
   private byte @Nullable [] behindExpiring(BackfillState state) {
     try (MvccCursor cursor = openFirstRange(state)) {
       for (int passed = 0; passed < MAX_POSTPONED_ROWS && cursor.next(); passed++) {
-        long expireAt = cursor.expireAt();
-        if (expireAt == 0 || expireAt - cursor.readTimestamp() > ABOUT_TO_EXPIRE) {
+        if (!Step.isAboutToExpire(cursor.expireAt(), cursor.readTimestamp())) {
           return passed == 0 ? null : cursor.key();
         }
       }

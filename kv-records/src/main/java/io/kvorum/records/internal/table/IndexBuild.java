@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
@@ -29,9 +28,8 @@ final class IndexBuild {
    * cursor measures them, and a transaction scans them, and writes their entries together with the
    * progress. Any process can continue from there.
    *
-   * In a log with a time to live, the first row is always about to expire, and a transaction that
-   * has read it would lose. So the build works behind such rows until they are gone or renewed. Only
-   * this process knows of that work: the stored progress stays before them.
+   * The build works behind leading rows that are about to expire, until they are gone or renewed.
+   * Only this process knows of that work: the stored progress stays before them.
    */
 
   // Steps grow with the rows that are done, because only a long build gains from large ones.
@@ -39,7 +37,6 @@ final class IndexBuild {
   private static final int STEP_ROWS = 2_000;
 
   private static final int STEP_BYTES = 1 << 20;
-  private static final long ABOUT_TO_EXPIRE = 2_000L << LOGICAL_BITS;
   private static final int MAX_POSTPONED_ROWS = 100_000;
 
   /**
@@ -167,7 +164,7 @@ final class IndexBuild {
   }
 
   private static boolean isAboutToExpire(MvccCursor cursor) {
-    return cursor.expireAt() != 0 && cursor.expireAt() - cursor.readTimestamp() <= ABOUT_TO_EXPIRE;
+    return Step.isAboutToExpire(cursor.expireAt(), cursor.readTimestamp());
   }
 
   private Outcome step(Transaction tx, Step room, byte @Nullable [] expected, Listed listed) {
