@@ -9,8 +9,10 @@ import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.write.KeyWaitQueue;
 import io.kvorum.raft.internal.group.write.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -123,7 +125,24 @@ final class CallTurns<S, V extends TransactionAttempt> {
         }
       }
     }
-    return steady(conflict);
+    return previous.isEmpty() ? likelyCause(conflict) : steady(conflict);
+  }
+
+  /*
+   * One run cannot tell whether a key moves. But a burst of calls would all queue in vain on the
+   * same entry of a log, so guess: a key that was written unread follows from the only one that was
+   * read and written. A wrong guess costs one run, and none once others wait for the key.
+   */
+  private byte[] likelyCause(byte[] conflict) {
+    List<byte[]> rewritten = new ArrayList<>();
+    for (Map.Entry<GroupWrites, OpenTransaction> part : latest.entrySet()) {
+      OpenTransaction run = part.getValue();
+      if (run.readKeys().contains(conflict) || part.getKey().turns().isContended(conflict)) {
+        return conflict;
+      }
+      run.writtenKeys().stream().filter(run.readKeys()::contains).forEach(rewritten::add);
+    }
+    return rewritten.size() == 1 && writes(latest, conflict) ? rewritten.get(0) : conflict;
   }
 
   /* A key that only the last run writes follows from another one, and its queue would be in vain. */

@@ -32,9 +32,11 @@ import org.jspecify.annotations.Nullable;
  * runs at once on top of these writes; the state machine checks that they came true. The commits of
  * a turn then share a few entries.
  *
- * Callers that leave a backlog only defeat each other and the turn. So a caller stays while the log
- * answers the callers before it. Under overload the oldest caller is always near its deadline. It is
- * refused early enough that the next one has time for its commit, and gets no unknown outcome.
+ * At half of its time a caller goes on out of turn, so that a hasty one can pass slow and patient
+ * ones. But callers that leave a backlog only defeat each other and the turn. There a caller stays
+ * while the log answers the callers before it. Under overload the oldest caller is always near its
+ * deadline. It is refused early enough that the next one has time for its commit, and gets no
+ * unknown outcome.
  */
 
 /**
@@ -43,9 +45,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) every place is reached or refused by the end of its timeout; (2) the oldest
  * call of a queue is served first; (3) no turn holds up others for longer than {@link #MAX_NANOS};
- * (4) nothing is kept of a key without callers; (5) a caller goes on out of turn only if its queue
- * has stood still for half of the time that the caller had left when it came; (6) no caller is
- * refused in the first half of its call.
+ * (4) nothing is kept of a key without callers; (5) a caller leaves a backlog only if that has
+ * stood still for half of the time that the caller had left when it came; (6) no caller is refused
+ * in the first half of its call, or without a backlog.
  */
 public final class KeyWaitQueue {
 
@@ -186,7 +188,10 @@ public final class KeyWaitQueue {
     private final long timeNanos; // from then to its deadline
     private final CompletableFuture<@Nullable TurnWrites> reached = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Submitted> left = new CompletableFuture<>();
-    private @Nullable Future<?> timeout; // guarded by KeyWaitQueue.this
+
+    // guarded by KeyWaitQueue.this
+    private @Nullable Future<?> timeout;
+    private boolean isInBacklog;
 
     private Place(Queue queue, long since, boolean takesPending, long timeNanos) {
       this.queue = queue;
@@ -224,27 +229,36 @@ public final class KeyWaitQueue {
 
     /* Lets the caller go on out of turn, refuses it, or comes back when either may be due. */
     private void review() {
-      boolean standsStill;
+      boolean stepsOut;
       synchronized (KeyWaitQueue.this) {
         if (!queue.places.contains(this)) {
           return;
         }
         long now = scheduler.nanos();
-        long untilStepOut = timeNanos / 2 - Math.min(now - joined, now - queue.advancedAt);
-        long wait = Math.min(untilStepOut, untilRefusal(now));
+        Place other =
+            queue.places.first() == this ? queue.places.higher(this) : queue.places.first();
+        isInBacklog |= other != null && other.hasWaitedLong(now);
+        long waited = isInBacklog ? Math.min(now - joined, now - queue.advancedAt) : now - joined;
+        long untilStepOut = timeNanos / 2 - waited;
+        long wait = isInBacklog ? Math.min(untilStepOut, untilRefusal(now)) : untilStepOut;
         if (wait > 0) {
           timeout = scheduler.after(wait, this::review);
           return;
         }
         queue.places.remove(this);
-        standsStill = untilStepOut <= 0;
+        stepsOut = untilStepOut <= 0;
       }
-      if (standsStill) {
+      if (stepsOut) {
         reached.complete(null);
       } else {
         reached.completeExceptionally(
             new WriteConflictException(ConflictKind.WRITE, queue.key.toByteArray()));
       }
+    }
+
+    /* Less than half, so that the oldest caller of a backlog finds it true of the next one. */
+    private boolean hasWaitedLong(long now) {
+      return now - since >= (joined - since) / 5 * 2 + timeNanos / 5 * 2;
     }
 
     private long untilRefusal(long now) {

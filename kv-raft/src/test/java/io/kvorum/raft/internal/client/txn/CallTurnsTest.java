@@ -46,6 +46,30 @@ final class CallTurnsTest {
     }
   }
 
+  @Test
+  void aFirstConflictOnAnUnreadKeyWaitsOnTheOnlyKeyThatWasReadAndWritten(@TempDir Path dir) {
+    try (KvNode node = KvNode.open(dir)) {
+      Router router = Routers.of(node);
+      GroupBackend backend = new GroupBackend(router.group(), Runnable::run);
+      Deadline deadline = router.scheduler().deadline(Duration.ofSeconds(30));
+      CallTurns<Snapshot, OpenTransaction> turns = new CallTurns<>(backend, deadline);
+      OpenTransaction run = backend.open(backend.begin(deadline).join(), deadline);
+      byte[] event = bytes("event" + increment(run, "offset"));
+      run.put(event, event);
+      turns.bodyReturned(run);
+      assertThat(turns.keyAfter(event, run)).isEqualTo(bytes("offset"));
+
+      KeyWaitQueue.Place other =
+          router.group().writes().turns().join(event, 0, true, deadline.remainingNanos());
+      assertThat(turns.keyAfter(event, run)).as("others wait for it").isEqualTo(event);
+      other.leave();
+
+      turns.bodyReturned(run);
+      assertThat(turns.keyAfter(event, run)).as("two runs have written it").isEqualTo(event);
+      run.end();
+    }
+  }
+
   private static OpenTransaction append(
       GroupBackend backend, CallTurns<Snapshot, OpenTransaction> turns, Deadline deadline) {
     OpenTransaction run = backend.open(backend.begin(deadline).join(), deadline);

@@ -234,14 +234,32 @@ final class KeyWaitQueueTest {
   void aQueueThatStandsStillIsLeftAfterHalfOfTheTime() {
     KeyWaitQueue leader = node("n1", running);
     KeyWaitQueue.Place first = join(leader, running.nanos());
-    assertThat(join(leader, running.nanos()).reached()).isNotDone(); // and will never leave
-    KeyWaitQueue.Place hasty =
-        leader.join(KEY, running.nanos(), true, TimeUnit.MILLISECONDS.toNanos(800));
+    assertThat(join(leader, running.nanos() - 1).reached()).isNotDone(); // and will never leave
+    long time = TimeUnit.MILLISECONDS.toNanos(800);
+    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), true, time);
+    assertThat(leader.join(KEY, running.nanos(), true, time).reached()).isNotDone(); // a backlog
     clock.advance(Duration.ofMillis(100));
     first.leave(DONE, null);
     clock.advance(Duration.ofMillis(399));
     assertThat(hasty.reached()).isNotDone();
     clock.advance(Duration.ofMillis(1));
+    assertThat(hasty.reached()).isCompletedWithValue(null);
+  }
+
+  @Test
+  void aHastyCallerPassesPatientOnesAfterHalfOfItsTime() {
+    KeyWaitQueue leader = node("n1", running);
+    List<KeyWaitQueue.Place> slow = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      slow.add(join(leader, running.nanos()));
+    }
+    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), true, TimeUnit.SECONDS.toNanos(1));
+    for (KeyWaitQueue.Place served : slow.subList(0, 2)) {
+      clock.advance(Duration.ofMillis(200));
+      served.leave(DONE, null);
+    }
+    assertThat(hasty.reached()).isNotDone();
+    clock.advance(Duration.ofMillis(100));
     assertThat(hasty.reached()).isCompletedWithValue(null);
   }
 
