@@ -12,6 +12,7 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -131,10 +132,10 @@ public final class StepLoop {
       if (attempt.step != null && attempt.step.isOfUser(failure)) {
         throw failure;
       } else if (failure instanceof OutcomeUnknownException unknown && result != null) {
-        if (attempt.isCommitted || resolvesAsCommitted(unknown, failures)) {
+        if (attempt.isCommitted.get() || resolvesAsCommitted(unknown, failures)) {
           return committed(attempt, result.get());
         }
-      } else if (attempt.isCommitted) {
+      } else if (attempt.isCommitted.get()) {
         throw failure; // of a listener
       } else if (isOfOneItem.test(failure) && attempt.items() > 1) {
         size = attempt.items() / 2;
@@ -209,6 +210,18 @@ public final class StepLoop {
     return result;
   }
 
+  /*
+   * The listener must not hold the body. A result may hold its transaction, and the next body that
+   * result, so all steps would stay on the heap.
+   */
+  private void noteCommit(Transaction tx, AtomicBoolean isCommitted) {
+    tx.onCommit(
+        commit -> {
+          isCommitted.set(true);
+          lastCommitTs = commit.timestamp();
+        });
+  }
+
   private void shrink(int failedItems) {
     if (failedItems > 0) {
       size = Math.max(1, Math.min(size, failedItems / 4));
@@ -224,11 +237,11 @@ public final class StepLoop {
   /** One call of transact. Its fields describe the last run of the body. */
   private final class Attempt<T extends @Nullable Object> implements Function<Transaction, T> {
     private final BiFunction<Transaction, Step, T> body;
+    private final AtomicBoolean isCommitted = new AtomicBoolean();
     private int runs;
     private @Nullable Step step;
     private @Nullable Supplier<T> result;
     private long itemsInTime;
-    private boolean isCommitted;
 
     Attempt(BiFunction<Transaction, Step, T> body) {
       this.body = body;
@@ -242,11 +255,7 @@ public final class StepLoop {
       Step room = new Step(size, maxBytes, timeoutNanos / SHARES_OF_TIMEOUT, clock);
       step = room;
       result = null;
-      tx.onCommit(
-          commit -> {
-            isCommitted = true;
-            lastCommitTs = commit.timestamp();
-          });
+      noteCommit(tx, isCommitted);
       T returned = body.apply(tx, room);
       result = () -> returned;
       itemsInTime = room.itemsInTime();

@@ -16,6 +16,7 @@ import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -68,6 +69,23 @@ class StepLoopTest {
     bytesOfItem = 5_000;
     run(2);
     assertThat(steps).containsExactly(100, 100, 50, 3, 3, 1, 1, 1);
+  }
+
+  /** Otherwise a step whose result holds its transaction would keep all earlier steps. */
+  @Test
+  void aTransactionDoesNotHoldWhatItsBodyHasCaptured() {
+    WeakReference<int[]> captured = commitCapturing(new int[] {1});
+    for (int i = 0; i < 10 && captured.get() != null; i++) {
+      System.gc();
+    }
+    assertThat(captured.get()).isNull();
+    listener.accept(COMMIT);
+    assertThat(loop.lastCommitTs()).isEqualTo(COMMIT.timestamp());
+  }
+
+  private WeakReference<int[]> commitCapturing(int[] earlierResult) {
+    int unused = loop.commit((tx, step) -> earlierResult[0]);
+    return new WeakReference<>(earlierResult);
   }
 
   @Test
