@@ -14,6 +14,8 @@ import io.kvorum.raft.internal.group.write.KeyWaitQueue;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,57 +23,64 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class CallTurnsTest {
 
+  private KvNode node;
+  private Router router;
+  private GroupBackend backend;
+  private Deadline deadline;
+  private CallTurns<Snapshot, OpenTransaction> turns;
+
+  @BeforeEach
+  void open(@TempDir Path dir) {
+    node = KvNode.open(dir);
+    router = Routers.of(node);
+    backend = new GroupBackend(router.group(), Runnable::run);
+    deadline = router.scheduler().deadline(Duration.ofSeconds(30));
+    turns = new CallTurns<>(backend, deadline);
+  }
+
+  @AfterEach
+  void close() {
+    node.close();
+  }
+
   /* The log names the first key in conflict: the event's, which is another one in each run. */
   @Test
-  void aCallWhoseKeyFollowsFromACounterWaitsOnThatCounter(@TempDir Path dir) {
-    try (KvNode node = KvNode.open(dir)) {
-      Router router = Routers.of(node);
-      GroupBackend backend = new GroupBackend(router.group(), Runnable::run);
-      Deadline deadline = router.scheduler().deadline(Duration.ofSeconds(30));
-      CallTurns<Snapshot, OpenTransaction> turns = new CallTurns<>(backend, deadline);
-      node.kv().transact(tx -> increment(tx, "a stream"));
+  void aCallWhoseKeyFollowsFromACounterWaitsOnThatCounter() {
+    node.kv().transact(tx -> increment(tx, "a stream"));
 
-      OpenTransaction first = append(backend, turns, deadline);
-      assertThat(turns.keyAfter(bytes("event1"), first)).isEqualTo(bytes("event1"));
+    OpenTransaction first = append();
+    assertThat(turns.keyAfter(bytes("event1"), first)).isEqualTo(bytes("event1"));
 
-      node.kv().transact(tx -> increment(tx, "offset"));
-      OpenTransaction second = append(backend, turns, deadline);
-      assertThat(turns.keyAfter(bytes("event2"), second)).isEqualTo(bytes("offset"));
-      assertThat(turns.keyAfter(bytes("a stream"), second)).isEqualTo(bytes("a stream"));
+    node.kv().transact(tx -> increment(tx, "offset"));
+    OpenTransaction second = append();
+    assertThat(turns.keyAfter(bytes("event2"), second)).isEqualTo(bytes("offset"));
+    assertThat(turns.keyAfter(bytes("a stream"), second)).isEqualTo(bytes("a stream"));
 
-      KeyWaitQueue.Place misled =
-          router.group().writes().turns().join(bytes("event2"), 0, true, deadline.remainingNanos());
-      assertThat(turns.contendedKey(second)).isEqualTo(bytes("offset"));
-      misled.leave();
-    }
+    KeyWaitQueue.Place misled =
+        router.group().writes().turns().join(bytes("event2"), 0, true, deadline.remainingNanos());
+    assertThat(turns.contendedKey(second)).isEqualTo(bytes("offset"));
+    misled.leave();
   }
 
   @Test
-  void aFirstConflictOnAnUnreadKeyWaitsOnTheOnlyKeyThatWasReadAndWritten(@TempDir Path dir) {
-    try (KvNode node = KvNode.open(dir)) {
-      Router router = Routers.of(node);
-      GroupBackend backend = new GroupBackend(router.group(), Runnable::run);
-      Deadline deadline = router.scheduler().deadline(Duration.ofSeconds(30));
-      CallTurns<Snapshot, OpenTransaction> turns = new CallTurns<>(backend, deadline);
-      OpenTransaction run = backend.open(backend.begin(deadline).join(), deadline);
-      byte[] event = bytes("event" + increment(run, "offset"));
-      run.put(event, event);
-      turns.bodyReturned(run);
-      assertThat(turns.keyAfter(event, run)).isEqualTo(bytes("offset"));
+  void aFirstConflictOnAnUnreadKeyWaitsOnTheOnlyKeyThatWasReadAndWritten() {
+    OpenTransaction run = backend.open(backend.begin(deadline).join(), deadline);
+    byte[] event = bytes("event" + increment(run, "offset"));
+    run.put(event, event);
+    turns.bodyReturned(run);
+    assertThat(turns.keyAfter(event, run)).isEqualTo(bytes("offset"));
 
-      KeyWaitQueue.Place other =
-          router.group().writes().turns().join(event, 0, true, deadline.remainingNanos());
-      assertThat(turns.keyAfter(event, run)).as("others wait for it").isEqualTo(event);
-      other.leave();
+    KeyWaitQueue.Place other =
+        router.group().writes().turns().join(event, 0, true, deadline.remainingNanos());
+    assertThat(turns.keyAfter(event, run)).as("others wait for it").isEqualTo(event);
+    other.leave();
 
-      turns.bodyReturned(run);
-      assertThat(turns.keyAfter(event, run)).as("two runs have written it").isEqualTo(event);
-      run.end();
-    }
+    turns.bodyReturned(run);
+    assertThat(turns.keyAfter(event, run)).as("two runs have written it").isEqualTo(event);
+    run.end();
   }
 
-  private static OpenTransaction append(
-      GroupBackend backend, CallTurns<Snapshot, OpenTransaction> turns, Deadline deadline) {
+  private OpenTransaction append() {
     OpenTransaction run = backend.open(backend.begin(deadline).join(), deadline);
     increment(run, "a stream");
     increment(run, "event" + increment(run, "offset"));
