@@ -193,6 +193,37 @@ final class HotKeyTest {
     assertThat(entries.size()).isLessThan(CALLERS * CALLS);
   }
 
+  /* Also the runs that are dropped: a body may log what it sees, and what is thrown at it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyRunSeesWholeTransactionsAndNoReadThrows(boolean sharded) {
+    byte[] sum = bytes("a/whole/sum");
+    String events = "b/whole/";
+    Set<Object> surprises = ConcurrentHashMap.newKeySet();
+    List<Long> offsets =
+        race(
+            sharded,
+            false,
+            tx -> {
+              long offset = increment(tx, bytes("a/whole/offset"));
+              try {
+                if (offset % 7 == 0) { // the run before has not shown that it scans
+                  long listed = tx.scan(KeyRange.prefix(bytes(events)), 1_000).size();
+                  if (listed != offset - 1 || number(tx, sum) != offset - 1) {
+                    surprises.add(List.of(offset, listed, number(tx, sum)));
+                  }
+                }
+              } catch (RuntimeException e) {
+                surprises.add(e.toString());
+              }
+              tx.put(bytes(events + offset), bytes(""), Duration.ofHours(1));
+              tx.update(Update.add(sum, 1));
+              return offset;
+            });
+    assertThat(offsets).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+    assertThat(surprises).isEmpty();
+  }
+
   /* A client's reads take as long as a commit, so its bodies overlap commits but share few entries. */
   @Test
   void aClientsBodyScansWhileTheCommitBeforeItIsUnderWay() {

@@ -12,7 +12,6 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.call.Preconditions;
-import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
@@ -52,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #fitReads} sees to the rest; (3) a call is carried out, or it throws, and a call of
  * another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4) no key is in
  * both {@link #writes} and {@link #deferred}; (5) the body sees the snapshot with all {@link
- * #pending} writes on top: a read that cannot show one of them throws.
+ * #pending} writes on top.
  */
 public final class OpenTransaction extends TransactionAttempt {
 
@@ -319,7 +318,9 @@ public final class OpenTransaction extends TransactionAttempt {
       return null;
     }
     // The log would refuse these: it checks ranges, also merged ones, against the snapshot.
-    if (hasManyReads() || readRanges.keys().stream().anyMatch(pending::hasAnyIn)) {
+    if (hasManyReads()
+        || Stream.concat(readRanges.keys().stream(), unfinishedScans.stream())
+            .anyMatch(range -> !pending.keysIn(range).isEmpty())) {
       return null;
     }
     Set<byte[]> touched = new TreeSet<>(Arrays::compareUnsigned);
@@ -393,14 +394,12 @@ public final class OpenTransaction extends TransactionAttempt {
     thread.check();
     ArgumentChecks.readKey(key);
     resolve(key);
-    Mutation own = writes.get(key);
+    Mutation write = lastWrite(key);
     Copy copy = copies.get(key);
     if (copy != null) {
       throw new LargeValueException(key, copy.length());
-    } else if (own != null) {
-      return copy(MergedScan.visible(own, readTs));
-    } else if (pending.has(key)) {
-      return copy(MergedScan.visible(readPending(key), readTs));
+    } else if (write != null) {
+      return copy(MergedScan.visible(write, readTs));
     } else if (!isCovered) {
       read(key);
     }
@@ -558,6 +557,10 @@ public final class OpenTransaction extends TransactionAttempt {
       return MergedScan.visible(write, readTs) == null ? new Mutation.Delete(key) : write;
     }
     read(key);
+    return stored(key);
+  }
+
+  private Mutation stored(byte[] key) {
     byte[] value = snapshot.get(key);
     return value == null
         ? new Mutation.Delete(key)
@@ -567,22 +570,25 @@ public final class OpenTransaction extends TransactionAttempt {
   /* The own or pending write that a read of this key sees; null: it sees the snapshot. */
   private @Nullable Mutation lastWrite(byte[] key) {
     Mutation own = writes.get(key);
-    return own == null && pending.has(key) ? readPending(key) : own;
-  }
-
-  /* The read is noted first, so a body that catches the exception commits nothing. */
-  private Mutation readPending(byte[] key) {
-    read(key);
-    Mutation write = pending.assumable(key);
-    if (write == null) {
-      throw mustWait();
+    if (own != null || !pending.has(key)) {
+      return own;
     }
-    return write;
+    read(key);
+    return pending.stateOf(key, this::stored);
   }
 
-  private static UnavailableException mustWait() {
-    return StaleSnapshotException.failure(
-        "this read needs the outcome of an earlier transaction, so the body will run again");
+  /* The own and pending writes that a scan of this range sees. */
+  private NavigableMap<byte[], Mutation> lastWrites(KeyRange range) {
+    NavigableMap<byte[], Mutation> own = Ranges.within(writes, range);
+    Set<byte[]> before = pending.keysIn(range);
+    return before.isEmpty() ? own : onTopOf(before, own);
+  }
+
+  private NavigableMap<byte[], Mutation> onTopOf(
+      Set<byte[]> pendingKeys, NavigableMap<byte[], Mutation> own) {
+    NavigableMap<byte[], Mutation> all = new TreeMap<>(own);
+    pendingKeys.forEach(key -> all.computeIfAbsent(key, k -> pending.stateOf(k, this::stored)));
+    return all;
   }
 
   private void dropUpdates(byte[] key) {
@@ -646,8 +652,7 @@ public final class OpenTransaction extends TransactionAttempt {
     List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
     ScanProgress progress = new ScanProgress(range, reverse);
     List<KeyValue> found =
-        new MergedScan(snapshot, readTs, reverse)
-            .scan(range, limit, Ranges.within(writes, range), progress);
+        new MergedScan(snapshot, readTs, reverse).scan(range, limit, lastWrites(range), progress);
     found.replaceAll(
         entry -> {
           Copy copy = copies.get(entry.key());
@@ -663,7 +668,7 @@ public final class OpenTransaction extends TransactionAttempt {
     return false;
   }
 
-  /* The store counts its keys, and the own writes correct that. They must not pass the limit. */
+  /* The store counts its keys, and the last writes correct that. They must not pass the limit. */
   @Override
   public KeyQuery.@Nullable Answer count(KeyCount query) {
     thread.check();
@@ -683,16 +688,15 @@ public final class OpenTransaction extends TransactionAttempt {
       KeyRange passed = query.passed(i, answer);
       remember(new ReadRanges.Range(passed, (int) answer.counts()[i], query.range(i)));
       answer.counts()[i] +=
-          visibleWrites(passed)
-              - snapshot.countPresent(List.copyOf(Ranges.within(writes, passed).keySet()));
+          visibleWrites(passed) - snapshot.countPresent(List.copyOf(lastWrites(passed).keySet()));
     }
     unfinishedScans.remove(span);
     return answer;
   }
 
   private long visibleWrites(KeyRange range) {
-    return Ranges.within(writes, range).values().stream()
-        .filter(own -> MergedScan.visible(own, readTs) != null)
+    return lastWrites(range).values().stream()
+        .filter(write -> MergedScan.visible(write, readTs) != null)
         .count();
   }
 
@@ -745,9 +749,6 @@ public final class OpenTransaction extends TransactionAttempt {
       checkRoom(0, size);
       readRanges.add(range);
       bytes += size;
-    }
-    if (pending.hasAnyIn(range.keys())) {
-      throw mustWait();
     }
   }
 

@@ -1,21 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.NavigableMap;
-import java.util.Optional;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending writes of a turn: the state that its callers leave behind if all of them commit. Of a
- * write that no request can assume, only the key is kept. Immutable; arrays are not copied.
+ * The pending writes of a turn: the state that its callers leave behind if all of them commit.
+ * Immutable; arrays are not copied.
  */
 public final class TurnWrites {
 
@@ -34,59 +41,66 @@ public final class TurnWrites {
   public static final TurnWrites NONE =
       new TurnWrites(0, new TreeMap<>(Arrays::compareUnsigned), 0);
 
+  private static final Change UNCHANGED = new Change(null, List.of());
+
   private final long readTs;
-  private final NavigableMap<byte[], Optional<Mutation>> writes;
+  private final NavigableMap<byte[], Change> changes;
   private final long bytes;
 
-  private TurnWrites(long readTs, NavigableMap<byte[], Optional<Mutation>> writes, long bytes) {
+  /**
+   * The last write of a key, and the updates that the log is to apply after it.
+   *
+   * @param write null: the updates meet the stored value
+   */
+  private record Change(@Nullable Mutation write, List<Update> updates) {
+    Change and(Update update) {
+      return new Change(write, Stream.concat(updates.stream(), Stream.of(update)).toList());
+    }
+
+    long bytes(byte[] key) {
+      return (write == null ? 0 : size(write)) + (long) updates.size() * (key.length + Long.BYTES);
+    }
+  }
+
+  private TurnWrites(long readTs, NavigableMap<byte[], Change> changes, long bytes) {
     this.readTs = readTs;
-    this.writes = writes;
+    this.changes = changes;
     this.bytes = bytes;
   }
 
   /**
-   * These writes, and on top of them those of one more transaction; null if they are too many.
+   * These writes, and on top of them those of one more transaction. Null if they are too many, or
+   * if one copies a large value.
    *
    * @param startTs the snapshot that it has read in the group of the turn
    * @param parts its request to each group
    */
   public @Nullable TurnWrites and(long startTs, Collection<TransactionRequest> parts) {
-    long keys = writes.size();
-    long ownBytes = 0;
+    long count = changes.size();
     for (TransactionRequest part : parts) {
-      keys += (long) part.mutations().size() + part.updates().size();
-      ownBytes += part.mutations().stream().mapToLong(TurnWrites::size).sum();
+      count += (long) part.mutations().size() + part.updates().size();
     }
-    if (keys > MAX_KEYS || ownBytes > MAX_BYTES) {
+    if (count > MAX_KEYS || parts.stream().anyMatch(part -> !part.copies().isEmpty())) {
       return null;
     }
-    NavigableMap<byte[], Optional<Mutation>> all = new TreeMap<>(writes);
+    NavigableMap<byte[], Change> all = new TreeMap<>(changes);
     long kept = bytes;
     for (TransactionRequest part : parts) {
       for (Mutation write : part.mutations()) {
-        boolean isKnown = AssumedWrites.canBeAssumed(write) && size(write) <= MAX_ASSUMED_BYTES;
-        kept += put(all, write.key(), isKnown ? write : null);
+        kept += put(all, write.key(), new Change(write, List.of()));
       }
-      for (var copy : part.copies()) { // its mutation is a placeholder
-        kept += put(all, copy.key(), null);
-      }
-      for (var update : part.updates()) {
-        kept += put(all, update.key(), null);
+      for (Update update : part.updates()) {
+        byte[] key = update.key();
+        kept += put(all, key, all.getOrDefault(key, UNCHANGED).and(update));
       }
     }
     return kept > MAX_BYTES ? null : new TurnWrites(startTs, all, kept);
   }
 
   /* Returns the growth in bytes. */
-  private static long put(
-      NavigableMap<byte[], Optional<Mutation>> all, byte[] key, @Nullable Mutation write) {
-    Optional<Mutation> now = Optional.ofNullable(write);
-    Optional<Mutation> before = all.put(key, now);
-    return size(key, now) - (before == null ? 0 : size(key, before));
-  }
-
-  private static long size(byte[] key, Optional<Mutation> write) {
-    return write.isPresent() ? size(write.get()) : key.length;
+  private static long put(NavigableMap<byte[], Change> all, byte[] key, Change now) {
+    Change before = all.put(key, now);
+    return now.bytes(key) - (before == null ? 0 : before.bytes(key));
   }
 
   /** The bytes of its key and value. */
@@ -101,16 +115,44 @@ public final class TurnWrites {
 
   /** Whether a write of this key is pending. */
   public boolean has(byte[] key) {
-    return writes.containsKey(key);
+    return changes.containsKey(key);
   }
 
-  /** Whether a write of any key in this range is pending. */
-  public boolean hasAnyIn(KeyRange range) {
-    return !writes.isEmpty() && !range.isEmpty() && !Ranges.within(writes, range).isEmpty();
+  /** The keys in this range of which a write is pending. */
+  public Set<byte[]> keysIn(KeyRange range) {
+    return changes.isEmpty() || range.isEmpty() ? Set.of() : Ranges.within(changes, range).keySet();
   }
 
-  /** The last pending write of a key; null if there is none, or no request can assume it. */
+  /**
+   * What the pending writes make of a key; null if they leave it as it is stored.
+   *
+   * @param stored the state of a key in the snapshot, as {@link Update#applyTo} takes it
+   */
+  public @Nullable Mutation stateOf(byte[] key, Function<byte[], Mutation> stored) {
+    Change change = changes.getOrDefault(key, UNCHANGED);
+    if (change.updates().isEmpty()) {
+      return change.write();
+    }
+    try {
+      Mutation state = change.write() == null ? stored.apply(key) : change.write();
+      for (Update update : change.updates()) {
+        state = Objects.requireNonNull(update.applyTo(state)); // a numeric one has no condition
+      }
+      return state;
+    } catch (InvalidArgumentException | LargeValueException noNumber) {
+      return change.write(); // the log tells the caller who has sent that update
+    }
+  }
+
+  /** The pending write of a key; null if there is none, or no request can assume it. */
   public @Nullable Mutation assumable(byte[] key) {
-    return writes.getOrDefault(key, Optional.empty()).orElse(null);
+    Change change = changes.getOrDefault(key, UNCHANGED);
+    Mutation write = change.write();
+    return write != null
+            && change.updates().isEmpty()
+            && AssumedWrites.canBeAssumed(write)
+            && size(write) <= MAX_ASSUMED_BYTES
+        ? write
+        : null;
   }
 }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.client.txn;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
@@ -11,7 +10,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Update;
-import io.kvorum.api.internal.call.StaleSnapshotException;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -81,10 +79,9 @@ final class RunOnPendingTest {
     return run.requestOnPending();
   }
 
-  /* Also a body that catches the exception must not commit. */
   private void assertStartsAgain(Consumer<OpenTransaction> read) {
     OpenTransaction run = open();
-    assertThatThrownBy(() -> read.accept(run)).matches(StaleSnapshotException::isReasonOf);
+    read.accept(run);
     run.put(bytes("other"), bytes(""));
     assertThat(run.requestOnPending()).isNull();
   }
@@ -137,6 +134,51 @@ final class RunOnPendingTest {
     assertStartsAgain(tx -> tx.count(new KeyCount(List.of(digits()), false, 100)));
   }
 
+  /* No read throws because of a turn: a body might log that, or count it as a failure. */
+  @Test
+  void aRunSeesAllPendingWritesAlsoIfItMustStartAgain() {
+    store.putAt(bytes("stored number"), number(40), 5, 0);
+    for (int i = 0; i < 2; i++) {
+      pending =
+          Objects.requireNonNull(
+              pendingAfter(
+                  tx -> {
+                    tx.update(Update.add(bytes("added"), 2));
+                    tx.update(Update.add(bytes("stored number"), 1));
+                  }));
+    }
+    OpenTransaction run = open();
+    run.put(bytes("a2"), bytes("mine"));
+    List<KeyValue> all =
+        List.of(
+            new KeyValue(bytes("a1"), bytes("old")),
+            new KeyValue(bytes("a2"), bytes("mine")),
+            new KeyValue(bytes("a3"), bytes("old")),
+            new KeyValue(bytes("added"), number(5)),
+            new KeyValue(bytes("brief"), bytes("new")),
+            new KeyValue(COUNTER, number(1)),
+            new KeyValue(bytes("large"), new byte[20_000]),
+            new KeyValue(bytes("stored number"), number(42)));
+
+    assertThat(run.scan(KeyRange.all(), 100)).isEqualTo(all);
+    assertThat(run.reverseScan(KeyRange.all(), 2)).containsExactly(all.get(7), all.get(6));
+    assertThat(run.getAll(all.stream().map(KeyValue::key).toList())).isEqualTo(all);
+    assertThat(run.expireAt(bytes("brief"))).isGreaterThan(10);
+    assertThat(
+            Objects.requireNonNull(run.count(new KeyCount(List.of(KeyRange.all()), false, 100)))
+                .counts())
+        .containsExactly(all.size());
+  }
+
+  @Test
+  void aPendingUpdateThatTheLogWillRefuseFailsNoOtherRun() {
+    pending = Objects.requireNonNull(pendingAfter(tx -> tx.update(Update.add(bytes("a1"), 1))));
+
+    assertThat(open().get(bytes("a1"))).isEqualTo(bytes("old"));
+    assertThat(open().scan(digits(), 1)).containsExactly(new KeyValue(bytes("a1"), bytes("old")));
+    assertStartsAgain(tx -> tx.get(bytes("a1")));
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"large", "brief", "added"})
   void aRunThatTouchesAWriteWhichCannotBeAssumedStartsAgain(String name) {
@@ -177,7 +219,7 @@ final class RunOnPendingTest {
     assertThat(pendingAfter(tx -> putAll(tx, 50, 10_000))).as("the same keys").isNotNull();
     assertThat(
             pendingAfter(
-                tx -> IntStream.range(50, 54).forEach(i -> tx.put(number(i), new byte[10_000]))))
+                tx -> IntStream.range(50, 52).forEach(i -> tx.put(number(i), new byte[10_000]))))
         .isNull();
   }
 
