@@ -91,6 +91,14 @@
                 <param>io.kvorum.store.rocks.OlderVersions</param>
                 <param>io.kvorum.store.rocks.UndoWriter</param>
                 <param>io.kvorum.store.rocks.View</param>
+                <param>io.kvorum.store.rocks.BlockCount</param>
+                <param>io.kvorum.store.rocks.BlockMap</param>
+                <param>io.kvorum.store.rocks.CountedBlock</param>
+                <param>io.kvorum.store.rocks.CountedBlock$*</param>
+                <param>io.kvorum.store.rocks.QueriedKeys</param>
+                <param>io.kvorum.store.rocks.RangeCheck</param>
+                <param>io.kvorum.store.rocks.RangeCounts</param>
+                <param>io.kvorum.store.rocks.RangeCounts$*</param>
               </targetClasses>
               <targetTests>
                 <param>io.kvorum.store.codec.*Test</param>
@@ -102,6 +110,8 @@
                 <param>io.kvorum.store.rocks.RocksMvccStoreTest</param>
                 <param>io.kvorum.store.rocks.OlderVersionsTest</param>
                 <param>io.kvorum.store.rocks.DeepHistoriesTest</param>
+                <param>io.kvorum.store.rocks.RangeCountsTest</param>
+                <param>io.kvorum.store.rocks.CountedBlockProperties</param>
               </targetTests>
               <jvmArgs>
                 <jvmArg>-Dkvorum.effort=0</jvmArg>

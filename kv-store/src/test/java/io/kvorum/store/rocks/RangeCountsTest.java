@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.range.KeyCount;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -113,11 +116,37 @@ final class RangeCountsTest {
   }
 
   @Test
-  void aPrefixDeleteDropsAnEdge() {
+  void aPrefixDeleteDropsBlocksAndEdges() {
     KeyRange small = KeyRange.of(key(950), key(960));
+    assertThat(count(ALL, 1)).isEqualTo(500);
     assertThat(count(small, 1)).isEqualTo(5);
     store.deletePrefixAtRaft(new LogPosition(1, 2), new byte[] {9}, null, 2);
     assertThat(count(small, 2)).isZero();
+    assertThat(count(ALL, 2)).isEqualTo(450);
+  }
+
+  @Test
+  @Timeout(60)
+  void anEdgeHearsOfWritesAndIsCountedAgainAfterAnExpiry() {
+    KeyRange small = KeyRange.of(key(950), key(960));
+    assertThat(count(small, 1)).isEqualTo(5);
+    write(expiring(951, 3));
+    assertThat(count(small, 2)).isEqualTo(6);
+    assertThat(walkedBlocks).isZero();
+    write(put(0));
+    assertThat(count(small, 3)).isEqualTo(5);
+
+    store.live().get().counts().release();
+    assertThat(store.live().get().counts().bytes()).isZero();
+  }
+
+  @Test
+  void aWriteIntoThePastOfABlockDropsIt() {
+    write(put(0));
+    write(put(0));
+    assertThat(count(ALL, 3)).isEqualTo(500);
+    store.putAt(key(501), key(501), 2, 0);
+    assertThat(List.of(count(ALL, 3), count(ALL, 1))).containsExactly(501L, 500L);
   }
 
   @Test
@@ -150,6 +179,56 @@ final class RangeCountsTest {
   void aWriteAheadOfAWalkIsNotMissed() {
     assertThat(countBeside(() -> write(put(901)))).isEqualTo(500);
     assertThat(count(ALL, 2)).isEqualTo(501);
+  }
+
+  @Test
+  void aWalkHearsOfWritesThoughNothingIsRemembered() {
+    Runnable forgetsAndWrites =
+        () -> {
+          store.live().get().counts().release();
+          write(put(901));
+        };
+    assertThat(countBeside(forgetsAndWrites)).isEqualTo(500);
+    assertThat(count(ALL, 2)).isEqualTo(501);
+  }
+
+  @Test
+  void aCountAboveTheLastCommitSeesOneState() {
+    assertThat(count(KeyRange.of(key(500), key(KEYS)), 1)).isEqualTo(250);
+    assertThat(countBeside(() -> write(Mutation.delete(key(0)), put(901)), 100)).isEqualTo(500);
+  }
+
+  @Test
+  void aCountThatTheWatermarkPassesBeforeItsWalkIsRefused() {
+    write(Mutation.delete(key(500)));
+    try (QueriedKeys keys = new QueriedKeys(store.live().get(), ALL, 1)) {
+      store.compact(2, Cancellation.NEVER);
+      assertThatThrownBy(() -> keys.count(ALL, false, KEYS, () -> true))
+          .isInstanceOf(ReadTimestampCompactedException.class);
+    }
+  }
+
+  /** Merges and groups consist of such scans. */
+  @Test
+  void theShortScansOfAQueryAreThoseOfTheStore() {
+    write(put(21), Mutation.delete(key(40)), expiring(60, 3));
+    store.deletePrefixAtRaft(new LogPosition(1, 3), new byte[] {1}, null, 3);
+    delete(300, 500);
+    Random random = new Random(1);
+    for (long ts = 1; ts <= 4; ts++) {
+      try (QueriedKeys keys = new QueriedKeys(store.live().get(), ALL, ts)) {
+        for (int from = 0; from < 600; from += 1 + random.nextInt(9)) {
+          KeyRange range = KeyRange.of(key(from), key(from + 1 + random.nextInt(12)));
+          int limit = 1 + random.nextInt(5);
+          List<KeyValue> expected = store.scanAt(range, limit, ts);
+          assertThat(keys.scan(range, false, limit, true)).isEqualTo(expected);
+          assertThat(keys.scan(range, true, limit, true))
+              .isEqualTo(store.reverseScanAt(range, limit, ts));
+          assertThat(keys.scan(range, false, limit, false))
+              .isEqualTo(expected.stream().map(e -> new KeyValue(e.key(), new byte[0])).toList());
+        }
+      }
+    }
   }
 
   @Test
@@ -230,6 +309,31 @@ final class RangeCountsTest {
     assertThat(answer(ALL, 4).firstExpiry()).isEqualTo(KeySource.NEVER);
     assertThat(walkedBlocks).isZero();
     assertThat(answer(ALL, 3).firstExpiry()).as("of an older reader").isEqualTo(60);
+  }
+
+  @Test
+  void aWalkNotesHowManyKeysOfABlockExpire() {
+    write(expiring(4, 6));
+    assertThat(count(ALL, 2)).isEqualTo(500);
+    write(expiring(5, 6), expiring(7, 6));
+    write(Mutation.delete(key(5)));
+    write(put(0));
+    write(put(0));
+    assertThat(count(ALL, 6)).isEqualTo(499);
+  }
+
+  @Test
+  void aJoinedBlockKeepsTheExpiriesOfBoth() {
+    write(expiring(0, 7), expiring(2, 7), expiring(38, 7));
+    assertThat(count(ALL, 2)).isEqualTo(500);
+    delete(4, 38);
+    assertThat(count(ALL, 3)).isEqualTo(483);
+    assertThat(blocks()).isEqualTo(49);
+    write(put(0));
+    for (int ts = 5; ts <= 7; ts++) {
+      write(put(100));
+    }
+    assertThat(count(ALL, 7)).isEqualTo(481);
   }
 
   @Test
@@ -394,6 +498,8 @@ final class RangeCountsTest {
       assertThat(batch.firstKeyChanged(ALL, 1, 2, 500)).isEqualTo(key(800));
       batch.applyMutationsRaft(List.of(put(333)), List.of(), 3, 3);
       assertThat(batch.firstKeyChanged(ALL, 1, 3, 500)).isEqualTo(key(333));
+      batch.applyMutationsRaft(List.of(put(0)), List.of(), 4, 4);
+      assertThat(batch.firstKeyChanged(ALL, 1, 4, 500)).isEqualTo(key(0));
     }
   }
 
@@ -486,6 +592,10 @@ final class RangeCountsTest {
   }
 
   private long countBeside(Runnable write) {
+    return countBeside(write, 1);
+  }
+
+  private long countBeside(Runnable write, long ts) {
     BooleanSupplier writesOnce =
         () -> {
           if (store.lastCommitTs() == 1) {
@@ -493,7 +603,7 @@ final class RangeCountsTest {
           }
           return true;
         };
-    return store.queryAt(new KeyCount(List.of(ALL), false, Long.MAX_VALUE), 1, writesOnce).total();
+    return store.queryAt(new KeyCount(List.of(ALL), false, Long.MAX_VALUE), ts, writesOnce).total();
   }
 
   private void write(Mutation... mutations) {

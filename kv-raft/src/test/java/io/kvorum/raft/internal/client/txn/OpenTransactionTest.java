@@ -9,9 +9,13 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeReference;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -21,6 +25,7 @@ import io.kvorum.store.memory.InMemoryMvccStore;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -114,6 +119,71 @@ class OpenTransactionTest {
     transaction.fitReads(1, deadline);
     assertThat(transaction.request().readRanges())
         .containsExactly(KeyRange.of(bytes("a1"), bytes("d3")));
+  }
+
+  @Test
+  void rangesAreNotMergedOverTheKeysOfAnotherGroup() {
+    OpenTransaction part =
+        new OpenTransaction(
+            store, new ArgumentChecks(100), 10, new ThreadConfinement(), gap -> false, clock);
+    assertThat(part.scan(KeyRange.prefix(bytes("a")), 9)).hasSize(1);
+    assertThat(part.scan(KeyRange.prefix(bytes("d")), 9)).hasSize(1);
+    part.fitReads(1, clock.deadline(Duration.ofMinutes(1)));
+    assertThat(part.request().readRanges()).hasSize(2);
+  }
+
+  @Test
+  void aMergedRangeHoldsNoMoreKeysThanTheLogChecks() {
+    int third = InterpreterLimits.RANGE_KEYS / 3;
+    ReadRanges ranges = new ReadRanges();
+    for (String prefix : List.of("a", "a1", "c", "e")) { // the second lies within the first
+      KeyRange keys = KeyRange.prefix(bytes(prefix));
+      ranges.add(new ReadRanges.Range(keys, third, keys));
+    }
+    ranges.mergeTo(1, (gap, most) -> 2);
+    assertThat(ranges.keys())
+        .containsExactly(KeyRange.of(bytes("a"), bytes("d")), KeyRange.prefix(bytes("e")));
+  }
+
+  /** Otherwise its result would not be confirmed, or its group would not check it. */
+  @Test
+  void eachKindOfReadIsKnownToTheCommit() {
+    assertThat(transaction.hasRead()).isFalse();
+    assertThat(transaction.isEmpty()).isTrue();
+    List<Consumer<OpenTransaction>> reads =
+        List.of(
+            tx -> tx.get(bytes("z")),
+            tx -> tx.noteStoreRead(bytes("z")),
+            tx -> tx.scan(KeyRange.prefix(bytes("z")), 1),
+            tx -> tx.count(new KeyCount(List.of(KeyRange.prefix(bytes("z"))), false, 9)));
+    for (Consumer<OpenTransaction> read : reads) {
+      OpenTransaction run = new OpenTransaction(store, new ArgumentChecks(100), 10, clock);
+      read.accept(run);
+      assertThat(run.hasRead()).isTrue();
+      assertThat(run.isEmpty()).isFalse();
+      assertThat(run.request().readKeys().size() + run.request().readRanges().size()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aScanShowsTheLengthOfAnOwnCopyOfALargeValue() {
+    try (RaftBatch batch = store.openRaftBatch()) {
+      batch.putLargeRaft(bytes("x"), new LargeReference(1L << 30, 7), 30, 0);
+      batch.commit(new LogPosition(1, 1));
+    }
+    OpenTransaction run = new OpenTransaction(store, new ArgumentChecks(100), 30, clock);
+    assertThat(run.copy(bytes("x"), bytes("y"))).isTrue();
+    assertThat(run.scan(KeyRange.from(bytes("y")), 9))
+        .containsExactly(KeyValue.large(bytes("y"), 1L << 30));
+  }
+
+  @Test
+  void theBoundsOfScansCountTowardsTheLimitOfBytes() {
+    OpenTransaction large = new OpenTransaction(store, new ArgumentChecks(40 << 20), 10, clock);
+    large.put(bytes("k"), new byte[(int) InterpreterLimits.TRANSACTION_BYTES - 4]);
+    assertThat(large.scan(KeyRange.prefix(bytes("y")), 1)).isEmpty();
+    assertThatThrownBy(() -> large.scan(KeyRange.prefix(bytes("z")), 1))
+        .isInstanceOf(InvalidArgumentException.class);
   }
 
   @Test
@@ -211,6 +281,12 @@ class OpenTransactionTest {
   }
 
   @Test
+  void aGetSeesAnOwnAdd() {
+    assertThat(transaction.update(Update.add(bytes("n"), 3))).isTrue();
+    assertThat(transaction.get(bytes("n"))).isEqualTo(Codec.int64().encode(3L));
+  }
+
+  @Test
   void anUpdateOfAnOwnWriteKeepsItsTimeToLive() {
     transaction.put(bytes("k"), bytes("1"), Duration.ofSeconds(1));
 
@@ -241,6 +317,10 @@ class OpenTransactionTest {
     transaction.end();
     assertThatThrownBy(() -> transaction.get(bytes("a"))).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> transaction.delete(bytes("a")))
+        .isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> transaction.scan(KeyRange.all(), 1))
+        .isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> transaction.count(new KeyCount(List.of(KeyRange.all()), false, 9)))
         .isInstanceOf(IllegalStateException.class);
   }
 
