@@ -256,6 +256,32 @@ class ListingCallsTest {
         .containsExactly("a/3");
   }
 
+  record Entry(String author, int time) {}
+
+  @Test
+  void aWholeKeyBoundsAMergeAtItsPlaceInTheListing() {
+    KvMap<Entry, String> map = kv.map("m/", Codec.ofRecord(Entry.class), Codec.utf8());
+    List<Entry> all =
+        List.of(new Entry("bob", 1), new Entry("al", 2), new Entry("bob", 2), new Entry("al", 3));
+    all.forEach(key -> map.put(key, ""));
+    KvListing<Entry> merged = map.keys().underAny(List.of("al", "bob"));
+
+    for (int i = 0; i < all.size(); i++) {
+      assertThat(merged.from(all.get(i)).stream()).isEqualTo(all.subList(i, all.size()));
+      assertThat(merged.to(all.get(i)).count()).isEqualTo(i);
+    }
+  }
+
+  @Test
+  void aStreamOfLargeEntriesFetchesAboutOneMibAtATime() {
+    KvMap<Integer, byte[]> map = kv.map("m/", Codec.int32(), Codec.bytes());
+    IntStream.range(0, 12).forEach(key -> map.put(key, new byte[300_000]));
+    storeCalls.clear();
+
+    assertThat(map.entries().stream().toList()).hasSize(12);
+    assertThat(storeCalls).hasSizeGreaterThanOrEqualTo(3);
+  }
+
   record Typed(
       int id,
       boolean flag,
