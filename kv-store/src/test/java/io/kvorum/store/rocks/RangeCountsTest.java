@@ -118,8 +118,8 @@ final class RangeCountsTest {
   @Test
   void aPrefixDeleteDropsBlocksAndEdges() {
     KeyRange small = KeyRange.of(key(950), key(960));
-    assertThat(count(ALL, 1)).isEqualTo(500);
     assertThat(count(small, 1)).isEqualTo(5);
+    assertThat(count(ALL, 1)).isEqualTo(500);
     store.deletePrefixAtRaft(new LogPosition(1, 2), new byte[] {9}, null, 2);
     assertThat(count(small, 2)).isZero();
     assertThat(count(ALL, 2)).isEqualTo(450);
@@ -217,7 +217,7 @@ final class RangeCountsTest {
     Random random = new Random(1);
     for (long ts = 1; ts <= 4; ts++) {
       try (QueriedKeys keys = new QueriedKeys(store.live().get(), ALL, ts)) {
-        for (int from = 0; from < 600; from += 1 + random.nextInt(9)) {
+        for (int from = 0; from < 600; from += from < 100 ? 1 : 7) {
           KeyRange range = KeyRange.of(key(from), key(from + 1 + random.nextInt(12)));
           int limit = 1 + random.nextInt(5);
           List<KeyValue> expected = store.scanAt(range, limit, ts);
@@ -228,6 +228,19 @@ final class RangeCountsTest {
               .isEqualTo(expected.stream().map(e -> new KeyValue(e.key(), new byte[0])).toList());
         }
       }
+    }
+  }
+
+  @Test
+  void aShortScanGoesOnBehindManyCollectedKeys() {
+    for (int i = 100; i < 500; i += 50) {
+      delete(i, i + 50); // too few for a dead range
+    }
+    long ts = store.lastCommitTs();
+    store.compact(ts, Cancellation.NEVER);
+    try (QueriedKeys keys = new QueriedKeys(store.live().get(), ALL, ts)) {
+      assertThat(keys.scan(KeyRange.of(key(98), key(KEYS)), false, 2, true))
+          .containsExactly(new KeyValue(key(98), key(98)), new KeyValue(key(500), key(500)));
     }
   }
 

@@ -58,7 +58,9 @@ class OpenTransactionTest {
     transaction.delete(bytes("d"));
     transaction.put(bytes("bb"), bytes("mine"));
     transaction.put(bytes("gone"), bytes("mine"), 10); // expired at the snapshot already
+    assertThat(transaction.hasExposedTimestamp()).isFalse();
     assertThat(transaction.readTimestamp()).isEqualTo(10);
+    assertThat(transaction.hasExposedTimestamp()).isTrue();
     assertThat(transaction.get(bytes("b"))).isEqualTo(bytes("old b"));
     assertThat(transaction.get(bytes("c"))).isEqualTo(bytes("mine"));
     assertThat(transaction.get(bytes("d"))).isNull();
@@ -206,11 +208,14 @@ class OpenTransactionTest {
   @Test
   void tooManyKeysThatWereReadThroughTheStoreBecomeRanges() {
     List<byte[]> keys =
-        IntStream.range(0, InterpreterLimits.TRANSACTION_KEYS)
+        IntStream.range(0, InterpreterLimits.TRANSACTION_KEYS - 2)
             .mapToObj(Codec.int32()::encode)
             .toList();
     keys.forEach(transaction::noteStoreRead);
     transaction.delete(bytes("a"));
+    assertThat(transaction.get(bytes("b"))).isNotNull();
+    assertThat(transaction.hasManyReads()).isFalse();
+    assertThat(transaction.update(Update.add(bytes("n"), 1))).isTrue();
     assertThat(transaction.hasManyReads()).isTrue();
     transaction.fitReads(InterpreterLimits.READ_RANGES, clock.deadline(Duration.ofMinutes(1)));
     TransactionRequest request = transaction.request();
