@@ -265,13 +265,16 @@ final class PageTest {
     }
   }
 
+  /** The table of cold loads comes from {@code compare}, and its section says how it was made. */
   @Test
-  void theRealDocumentsHaveAllMarksAndNoTableOfFiguresByHand() throws IOException {
+  void theRealDocumentsHaveAllMarksAndNoOtherTableByHandThanThatOfColdLoads() throws IOException {
     save(PagePart.LISTS, report(PagePart.LISTS, system -> system));
     Page.read(results, false).write(Path.of(".."), tree);
 
     assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW);
-    assertThat(unmarked(tree.resolve(Page.FILE))).doesNotContain("|---");
+    assertThat(unmarked(tree.resolve(Page.FILE)))
+        .containsOnlyOnce("\n|---")
+        .containsPattern("\n\\| cold load \\|.*\n\\|---");
   }
 
   @Test
