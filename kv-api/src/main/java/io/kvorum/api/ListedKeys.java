@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ final class ListedKeys {
   private static final int KEY_OVERHEAD = 64;
 
   private final ListingWalk newest;
+  private final ToLongFunction<KeyRange> timestampOf;
   private final Queue<KeySelection> parts;
   private final List<KeyValue> waiting = new ArrayList<>();
   private final List<KeyValue> postponed = new ArrayList<>();
@@ -37,8 +39,9 @@ final class ListedKeys {
   /**
    * @param isOrdered whether the keys of a merge must come in its order
    */
-  ListedKeys(ListingWalk newest, boolean isOrdered) {
+  ListedKeys(ListingWalk newest, boolean isOrdered, ToLongFunction<KeyRange> timestampOf) {
     this.newest = newest;
+    this.timestampOf = timestampOf;
     parts = new ArrayDeque<>(newest.keys().split(isOrdered ? Integer.MAX_VALUE : MERGED_RANGES));
   }
 
@@ -111,7 +114,7 @@ final class ListedKeys {
 
   private ListingWalk pin() {
     isSnapshotUnused = true;
-    ListingWalk pinned = newest.pinnedToKeys();
+    ListingWalk pinned = newest.at(timestampOf.applyAsLong(newest.keys().readScope()));
     ListingIndex index = newest.keys().index();
     if (index != null) {
       KeyValue state = pinned.reader().entries(List.of(index.stateKey())).get(0);

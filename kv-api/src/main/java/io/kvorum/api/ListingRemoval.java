@@ -7,6 +7,7 @@ import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.TransactionInternals;
+import io.kvorum.api.internal.call.DefaultRead;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -67,8 +68,8 @@ record ListingRemoval(
 
   long inSteps() {
     StepLoop loop = new StepLoop(owner.store(), "a call of removeAll()", STEP_ENTRIES, STEP_BYTES);
-    // A filter may have a state, and must then see the items in their order.
-    ListedKeys listed = new ListedKeys(walk.behind(lastKept), filter != null);
+    // A filter may have a state, and must then meet the items in their order.
+    ListedKeys listed = new ListedKeys(walk.behind(lastKept), filter != null, this::timestampOf);
     long removed = 0;
     do { // also without keys: a guard, or a body around this call, refuses the transaction
       List<KeyValue> next = loop.read(() -> listed.peek(loop.size()));
@@ -91,20 +92,31 @@ record ListingRemoval(
         return;
       }
       List<byte[]> keys = next.stream().map(walk.keys()::targetOf).toList();
-      passed = loop.read(() -> owner.store().transact(tx -> countExpiring(tx, keys)));
+      long now = loop.read(() -> timestampOf(KeyRange.only(keys.get(0))));
+      passed = loop.read(() -> owner.store().transact(tx -> countExpiring(tx, keys, now)));
       listed.postpone(passed);
     }
   }
 
+  /* Needs only the groups of the range, unlike the readTimestamp of a transaction or a wrapper. */
+  private long timestampOf(KeyRange range) {
+    try (MvccCursor cursor = owner.store().openCursor(range)) {
+      return cursor.readTimestamp();
+    } catch (UnsupportedOperationException ofThirdParty) {
+      return owner.store().readTimestamp(range, DefaultRead.OPTIONS);
+    }
+  }
+
   /* The leading keys whose rows are gone, or about to expire. Only advice, so no read is checked. */
-  private static int countExpiring(Transaction tx, List<byte[]> keys) {
+  private int countExpiring(Transaction tx, List<byte[]> keys, long now) {
     int count = 0;
     while (count < keys.size()) {
       for (KeyValue row : KeyPages.first(tx, keys.subList(count, keys.size()), true)) {
         if (row != null
-            && !Step.isAboutToExpire(
-                TransactionInternals.of(tx).expireAtCovered(row.key()), tx.readTimestamp())) {
+            && !Step.isAboutToExpire(TransactionInternals.of(tx).expireAtCovered(row.key()), now)) {
           return count;
+        } else if (row != null && filter != null && isListed(stateIn(tx), row)) {
+          boolean unused = passes(row); // keeps the order; the row's own step asks again
         }
         count++;
       }

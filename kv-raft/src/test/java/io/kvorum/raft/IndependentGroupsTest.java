@@ -2,6 +2,7 @@
 package io.kvorum.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +17,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
@@ -23,6 +25,8 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +36,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +101,48 @@ class IndependentGroupsTest {
     }
     assertThatThrownBy(() -> kv.withTimeout(Duration.ofMillis(200)).getAll(List.of(A, locked)))
         .isInstanceOf(UnavailableException.class);
+  }
+
+  @Test
+  void aRemovalThatRepeatsAStepNeedsNoOtherGroup() {
+    replica("c").close();
+    KvMap<Integer, String> map = kv.map("b/", Codec.int32(), Codec.utf8());
+    map.putAll(IntStream.range(0, 3_000).boxed().collect(toMap(key -> key, key -> "")));
+    AtomicBoolean isFirstRun = new AtomicBoolean(true);
+    ReplicatedKv losing =
+        (ReplicatedKv)
+            Proxy.newProxyInstance(
+                ReplicatedKv.class.getClassLoader(),
+                new Class<?>[] {ReplicatedKv.class},
+                (self, method, arguments) -> {
+                  if (method.getName().equals("transact")) {
+                    arguments[0] =
+                        afterBody(
+                            arguments[0],
+                            () -> {
+                              if (isFirstRun.getAndSet(false)) {
+                                CompletableFuture.runAsync(() -> map.put(0, "changed")).join();
+                              }
+                            });
+                  }
+                  return method.isDefault()
+                      ? InvocationHandler.invokeDefault(self, method, arguments)
+                      : method.invoke(kv, arguments);
+                });
+
+    assertThat(losing.map("b/", Codec.int32(), Codec.utf8()).entries().removeAll())
+        .isEqualTo(3_000);
+    assertThat(isFirstRun).isFalse();
+  }
+
+  private static Function<Transaction, Object> afterBody(Object body, Runnable action) {
+    @SuppressWarnings("unchecked")
+    var function = (Function<Transaction, Object>) body;
+    return tx -> {
+      Object result = function.apply(tx);
+      action.run();
+      return result;
+    };
   }
 
   @Test

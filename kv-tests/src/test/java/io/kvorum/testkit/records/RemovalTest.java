@@ -23,7 +23,9 @@ import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.contract.Decorated;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -152,6 +154,34 @@ class RemovalTest {
                 });
 
     assertThat(slow.removeAll()).isPositive();
+    assertThat(ids()).isEmpty();
+  }
+
+  @Test
+  void aFilterMeetsTheRowsInTheirOrderThoughOneIsPostponed() {
+    sessions.putAll(IntStream.range(0, 1_100).mapToObj(id -> new Session(id, "ann", id)).toList());
+    Set<Integer> met = new LinkedHashSet<>();
+    KvListing<?> all =
+        sessions
+            .entries()
+            .filter(
+                row -> {
+                  if (met.add(row.getKey()) && row.getKey() == 0) {
+                    Instances.inAnotherThread(
+                        () -> {
+                          sessions.put(new Session(0, "bob", 0));
+                          IntStream.range(990, 1_010)
+                              .forEach(
+                                  id ->
+                                      sessions.put(
+                                          new Session(id, "ann", id), Duration.ofSeconds(2)));
+                        });
+                  }
+                  return true;
+                });
+
+    assertThat(all.removeAll()).isPositive();
+    assertThat(List.copyOf(met)).isSorted();
     assertThat(ids()).isEmpty();
   }
 
