@@ -3,6 +3,7 @@ package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
@@ -58,5 +59,15 @@ class NodeMemoryTest {
         .hasMessageContaining("maxInFlight 67108864 bytes")
         .hasMessageContaining("maxValueBytes 16777216 and 5 members");
     assertThat(dir).isEmptyDirectory();
+  }
+
+  @Test
+  void theBudgetThatARefusalNamesIsTheLeastThatWorks() {
+    String refusal = catchThrowable(() -> NodeMemory.of(settings(120 * MIB))).getMessage();
+    long named = Long.parseLong(String.valueOf(refusal).replaceAll(".* at least (\\d+) .*", "$1"));
+
+    assertThat(NodeMemory.of(settings(named)).store()).isPositive();
+    assertThatThrownBy(() -> NodeMemory.of(settings(named - 1)))
+        .isInstanceOf(InvalidArgumentException.class);
   }
 }

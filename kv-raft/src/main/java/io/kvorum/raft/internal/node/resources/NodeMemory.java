@@ -43,14 +43,13 @@ public record NodeMemory(
     int entry = settings.maxEntryBytes();
     long logBuffer = settings.logBufferBytes();
     long appendBuffers = (settings.members().size() - 1L) * entry;
-    long share = budget / SMALL_SHARE;
-    long cache = Math.max(MIN_SEGMENT_CACHE, Math.min(share, MAX_SEGMENT_CACHE));
+    long cache = segmentCache(budget);
     long lowest = MemoryBudget.lowestForStore(settings.node().storeOptions().maxValueBytes());
-    long local = Math.max(lowest, share);
+    long local = local(budget, lowest);
     long fixed = Math.addExact(logBuffer + appendBuffers, settings.node().maxBytes());
     long store = budget - fixed - cache - local;
     if (store < lowest) {
-      throw refused(settings, budget, fixed + cache + local + lowest);
+      throw refused(settings, budget, leastBudget(fixed, lowest));
     }
     long toGrow = Math.max(0, Math.min(2L * entry - appendBuffers, store - lowest));
     return new NodeMemory(
@@ -60,6 +59,25 @@ public record NodeMemory(
         cache,
         local,
         store - toGrow);
+  }
+
+  private static long segmentCache(long budget) {
+    return Math.max(MIN_SEGMENT_CACHE, Math.min(budget / SMALL_SHARE, MAX_SEGMENT_CACHE));
+  }
+
+  private static long local(long budget, long lowest) {
+    return Math.max(lowest, budget / SMALL_SHARE);
+  }
+
+  /* Two parts grow with the budget. */
+  private static long leastBudget(long fixed, long lowest) {
+    for (long budget = 0; ; ) {
+      long needed = fixed + segmentCache(budget) + local(budget, lowest) + lowest;
+      if (needed <= budget) {
+        return budget;
+      }
+      budget = needed;
+    }
   }
 
   private static InvalidArgumentException refused(
