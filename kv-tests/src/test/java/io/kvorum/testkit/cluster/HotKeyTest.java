@@ -198,7 +198,7 @@ final class HotKeyTest {
   @ValueSource(booleans = {false, true})
   void everyRunSeesWholeTransactionsAndNoReadThrows(boolean sharded) {
     byte[] sum = bytes("a/whole/sum");
-    String events = "b/whole/";
+    String events = "a/whole/event/";
     Set<Object> surprises = ConcurrentHashMap.newKeySet();
     List<Long> offsets =
         race(

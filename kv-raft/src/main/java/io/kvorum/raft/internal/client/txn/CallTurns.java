@@ -302,6 +302,10 @@ final class CallTurns<S, V extends TransactionAttempt> {
     if (inTurn == null || !knowAssumedWrites(parts.keySet())) {
       return null;
     }
+    // Another group's snapshot may already hold an update, and the next run would see it twice.
+    if (parts.values().stream().anyMatch(part -> !part.equals(inTurn) && part.hasUpdates())) {
+      return null;
+    }
     TurnWrites all =
         Objects.requireNonNullElse(pending, TurnWrites.NONE)
             .and(

@@ -586,6 +586,9 @@ public final class OpenTransaction extends TransactionAttempt {
 
   private NavigableMap<byte[], Mutation> onTopOf(
       Set<byte[]> pendingKeys, NavigableMap<byte[], Mutation> own) {
+    if (store.isRemote()) { // one request for the values that pending updates meet
+      snapshot.prefetch(pendingKeys.stream().filter(pending::needsStored).toList(), List.of());
+    }
     NavigableMap<byte[], Mutation> all = new TreeMap<>(own);
     pendingKeys.forEach(key -> all.computeIfAbsent(key, k -> pending.stateOf(k, this::stored)));
     return all;

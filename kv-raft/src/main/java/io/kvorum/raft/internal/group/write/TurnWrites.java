@@ -9,6 +9,7 @@ import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.TransactionRequest;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -53,8 +54,8 @@ public final class TurnWrites {
    * @param write null: the updates meet the stored value
    */
   private record Change(@Nullable Mutation write, List<Update> updates) {
-    Change and(Update update) {
-      return new Change(write, Stream.concat(updates.stream(), Stream.of(update)).toList());
+    Change and(List<Update> more) {
+      return new Change(write, Stream.concat(updates.stream(), more.stream()).toList());
     }
 
     long bytes(byte[] key) {
@@ -89,9 +90,13 @@ public final class TurnWrites {
       for (Mutation write : part.mutations()) {
         kept += put(all, write.key(), new Change(write, List.of()));
       }
-      for (Update update : part.updates()) {
-        byte[] key = update.key();
-        kept += put(all, key, all.getOrDefault(key, UNCHANGED).and(update));
+      NavigableMap<byte[], List<Update>> byKey = new TreeMap<>(Arrays::compareUnsigned);
+      part.updates()
+          .forEach(
+              update -> byKey.computeIfAbsent(update.key(), k -> new ArrayList<>()).add(update));
+      for (var updates : byKey.entrySet()) {
+        byte[] key = updates.getKey();
+        kept += put(all, key, all.getOrDefault(key, UNCHANGED).and(updates.getValue()));
       }
     }
     return kept > MAX_BYTES ? null : new TurnWrites(startTs, all, kept);
@@ -121,6 +126,12 @@ public final class TurnWrites {
   /** The keys in this range of which a write is pending. */
   public Set<byte[]> keysIn(KeyRange range) {
     return changes.isEmpty() || range.isEmpty() ? Set.of() : Ranges.within(changes, range).keySet();
+  }
+
+  /** Whether {@link #stateOf} asks for the stored state of this key. */
+  public boolean needsStored(byte[] key) {
+    Change change = changes.get(key);
+    return change != null && change.write() == null;
   }
 
   /**
