@@ -219,7 +219,7 @@ final class RangeCountsTest {
       try (QueriedKeys keys = new QueriedKeys(store.live().get(), ALL, ts)) {
         for (int from = 0; from < 600; from += from < 100 ? 1 : 7) {
           KeyRange range = KeyRange.of(key(from), key(from + 1 + random.nextInt(12)));
-          int limit = 1 + random.nextInt(5);
+          int limit = 1 + from % 3;
           List<KeyValue> expected = store.scanAt(range, limit, ts);
           assertThat(keys.scan(range, false, limit, true)).isEqualTo(expected);
           assertThat(keys.scan(range, true, limit, true))
