@@ -355,13 +355,13 @@ class KvNodeTest {
     }
   }
 
-  /** Otherwise new entries would take the indexes of lost ones, and be skipped as applied. */
   /** As a power loss leaves it that took what an installed checkpoint has purged back to life. */
   @Test
   @Tag("slow")
   @Tag("gate")
   void writesOnBehindACheckpointThatTheLogDoesNotReach() throws IOException {
     try (KvNode node = KvNode.open(dir)) {
+      awaitLevel(node); // the history must begin before the checkpoint, or its entry is lost below
       node.kv().put(bytes("a"), bytes("1"));
     }
     Map<Path, byte[]> earlier = log();
