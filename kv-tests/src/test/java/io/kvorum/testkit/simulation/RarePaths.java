@@ -25,7 +25,7 @@ final class RarePaths {
             "a replica catches up before it votes", "EligibilityCheck.beginToLearn")
         .forEach((what, method) -> kernel.countCalls("rare: " + what, method));
     kernel.countCalls("rare: a holder of a read lease holds up writes", "read.HolderDelays.lapse");
-    kernel.countCalls("rare: a scan meets the writes of a turn", "OpenTransaction.onTopOf");
+    kernel.countCalls("rare: a scan meets the writes of a turn", "LastWrites.passPending");
     kernel.expect("rare: a log is truncated");
     kernel.expect("rare: the watermark overtakes a watch");
     kernel.expect("rare: a file cannot be written");

@@ -9,9 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /** Walks a snapshot and a transaction's own writes side by side; an own write wins. */
@@ -31,14 +29,12 @@ final class MergedScan {
   }
 
   /**
-   * @param own the writes in the range
+   * @param writes the writes in the range, in the order of the scan
    * @param progress is told each key that the scan passes, also one that an own write hides
    */
-  List<KeyValue> scan(
-      KeyRange range, int limit, NavigableMap<byte[], Mutation> own, ScanProgress progress) {
+  List<KeyValue> scan(KeyRange range, int limit, LastWrites writes, ScanProgress progress) {
     List<KeyValue> found = new ArrayList<>();
-    Iterator<Mutation> writes = (reverse ? own.descendingMap() : own).values().iterator();
-    Mutation write = next(writes);
+    Mutation write = writes.next();
     Stored entries = new Stored(range);
     while (found.size() < limit) {
       KeyValue stored = entries.peek(limit - found.size());
@@ -60,7 +56,7 @@ final class MergedScan {
         if (order == 0) {
           entries.hide();
         }
-        write = next(writes);
+        write = writes.next();
       }
     }
     return found;
@@ -77,10 +73,6 @@ final class MergedScan {
     }
     long expireAt = put.expireAt(readTs);
     return expireAt == 0 || expireAt > readTs ? put.value() : null;
-  }
-
-  private static @Nullable Mutation next(Iterator<Mutation> writes) {
-    return writes.hasNext() ? writes.next() : null;
   }
 
   /**

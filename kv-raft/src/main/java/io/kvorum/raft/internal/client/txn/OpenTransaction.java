@@ -32,11 +32,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -578,20 +580,19 @@ public final class OpenTransaction extends TransactionAttempt {
   }
 
   /* The own and pending writes that a scan of this range sees. */
-  private NavigableMap<byte[], Mutation> lastWrites(KeyRange range) {
-    NavigableMap<byte[], Mutation> own = Ranges.within(writes, range);
-    Set<byte[]> before = pending.keysIn(range);
-    return before.isEmpty() ? own : onTopOf(before, own);
-  }
-
-  private NavigableMap<byte[], Mutation> onTopOf(
-      Set<byte[]> pendingKeys, NavigableMap<byte[], Mutation> own) {
-    if (store.isRemote()) { // one request for the values that pending updates meet
-      snapshot.prefetch(pendingKeys.stream().filter(pending::needsStored).toList(), List.of());
-    }
-    NavigableMap<byte[], Mutation> all = new TreeMap<>(own);
-    pendingKeys.forEach(key -> all.computeIfAbsent(key, k -> pending.stateOf(k, this::stored)));
-    return all;
+  private LastWrites lastWrites(KeyRange range, boolean reverse) {
+    NavigableSet<byte[]> keys = pending.keysIn(range);
+    Function<byte[], Mutation> fetched =
+        key -> {
+          if (store.isRemote() && !snapshot.has(key)) { // one request for the updates that follow
+            Set<byte[]> ahead =
+                reverse ? keys.headSet(key, true).descendingSet() : keys.tailSet(key, true);
+            snapshot.prefetch(ahead.stream().filter(pending::needsStored).toList(), List.of());
+          }
+          return stored(key);
+        };
+    return new LastWrites(
+        Ranges.within(writes, range), keys, key -> pending.stateOf(key, fetched), reverse);
   }
 
   private void dropUpdates(byte[] key) {
@@ -655,7 +656,8 @@ public final class OpenTransaction extends TransactionAttempt {
     List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
     ScanProgress progress = new ScanProgress(range, reverse);
     List<KeyValue> found =
-        new MergedScan(snapshot, readTs, reverse).scan(range, limit, lastWrites(range), progress);
+        new MergedScan(snapshot, readTs, reverse)
+            .scan(range, limit, lastWrites(range, reverse), progress);
     found.replaceAll(
         entry -> {
           Copy copy = copies.get(entry.key());
@@ -678,7 +680,7 @@ public final class OpenTransaction extends TransactionAttempt {
     long puts = 0;
     for (KeyRange range : query.ranges()) {
       List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
-      puts += visibleWrites(range);
+      puts += visible(lastWrites(range, false).rest());
     }
     if (query.limit() <= puts) {
       return query.stepTo(Ranges.farBound(query.range(0), query.reverse()), this::countByScan);
@@ -690,17 +692,16 @@ public final class OpenTransaction extends TransactionAttempt {
     for (int i = 0; answer != null && i < answer.counts().length; i++) {
       KeyRange passed = query.passed(i, answer);
       remember(new ReadRanges.Range(passed, (int) answer.counts()[i], query.range(i)));
+      List<Mutation> last = lastWrites(passed, false).rest();
       answer.counts()[i] +=
-          visibleWrites(passed) - snapshot.countPresent(List.copyOf(lastWrites(passed).keySet()));
+          visible(last) - snapshot.countPresent(last.stream().map(Mutation::key).toList());
     }
     unfinishedScans.remove(span);
     return answer;
   }
 
-  private long visibleWrites(KeyRange range) {
-    return lastWrites(range).values().stream()
-        .filter(write -> MergedScan.visible(write, readTs) != null)
-        .count();
+  private long visible(List<Mutation> last) {
+    return last.stream().filter(write -> MergedScan.visible(write, readTs) != null).count();
   }
 
   private KeyQuery.Answer countByScan(KeyCount query) {

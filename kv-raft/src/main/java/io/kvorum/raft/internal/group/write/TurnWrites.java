@@ -12,10 +12,11 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -124,8 +125,10 @@ public final class TurnWrites {
   }
 
   /** The keys in this range of which a write is pending. */
-  public Set<byte[]> keysIn(KeyRange range) {
-    return changes.isEmpty() || range.isEmpty() ? Set.of() : Ranges.within(changes, range).keySet();
+  public NavigableSet<byte[]> keysIn(KeyRange range) {
+    return changes.isEmpty() || range.isEmpty()
+        ? Collections.emptyNavigableSet()
+        : Collections.unmodifiableNavigableSet(Ranges.within(changes, range).navigableKeySet());
   }
 
   /** Whether {@link #stateOf} asks for the stored state of this key. */

@@ -20,6 +20,7 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.ReadAhead;
+import io.kvorum.raft.internal.group.write.TurnWrites;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
@@ -34,6 +35,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Neither the cache of a run, nor its fetches ahead, nor a skipped rerun changes a result. */
 final class RunShortcutsTest {
@@ -43,6 +46,7 @@ final class RunShortcutsTest {
   private static final int RUNS = 400 * Integer.getInteger("kvorum.effort", 1);
 
   private final InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults());
+  private int firstPages;
 
   @BeforeEach
   void write() {
@@ -223,10 +227,28 @@ final class RunShortcutsTest {
     return answers;
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aClientsScanFetchesTheValuesOfPendingUpdatesInPagesAndOnce(boolean reverse) {
+    ArgumentChecks checks = new ArgumentChecks(1 << 20);
+    OpenTransaction before = new OpenTransaction(store, checks, COMMITS, new ManualClock());
+    for (byte i = 0; i < 9; i++) {
+      before.update(Update.add(new byte[] {100, i}, 1));
+    }
+    OpenTransaction run = new OpenTransaction(remote(), checks, COMMITS, new ManualClock());
+    run.runOn(Objects.requireNonNull(TurnWrites.NONE.and(COMMITS, List.of(before.request()))));
+
+    for (int scan = 0; scan < 2; scan++) {
+      assertThat(run.scan(KeyRange.prefix(new byte[] {100}), 100, reverse)).hasSize(9);
+      assertThat(firstPages).isEqualTo(3);
+    }
+  }
+
   /* The store as a client sees it, whose first page has three keys, and a target if one is asked for. */
   private StoreReader remote() {
     Function<Object[], ReadAhead.Page> firstPage =
         arguments -> {
+          firstPages++;
           List<byte[]> keys =
               Stream.concat(
                       ((List<?>) arguments[0]).stream().limit(3).map(byte[].class::cast),
