@@ -195,22 +195,27 @@ final class HotKeyTest {
 
   /* Also the runs that are dropped: a body may log what it sees, and what is thrown at it. */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void everyRunSeesWholeTransactionsAndNoReadThrows(boolean sharded) {
-    byte[] sum = bytes("a/whole/sum");
-    String events = "a/whole/event/";
+  @CsvSource({"false,a", "true,a", "true,b"})
+  void everyRunSeesWholeTransactionsAndNoReadThrows(boolean sharded, String groupOfSum) {
+    byte[] sum = bytes(groupOfSum + "/whole/sum");
+    String events = "a/whole/" + groupOfSum + "/event/";
     Set<Object> surprises = ConcurrentHashMap.newKeySet();
     List<Long> offsets =
         race(
             sharded,
             false,
             tx -> {
-              long offset = increment(tx, bytes("a/whole/offset"));
+              long offset = increment(tx, bytes("a/whole/" + groupOfSum + "/offset"));
               try {
                 if (offset % 7 == 0) { // the run before has not shown that it scans
                   long listed = tx.scan(KeyRange.prefix(bytes(events)), 1_000).size();
                   if (listed != offset - 1 || number(tx, sum) != offset - 1) {
-                    surprises.add(List.of(offset, listed, number(tx, sum)));
+                    List<Long> seen = List.of(offset, listed, number(tx, sum));
+                    if (groupOfSum.equals("a")) {
+                      surprises.add(seen);
+                    } else { // a dropped run may read two groups at different moments
+                      tx.onCommit(commit -> surprises.add(seen));
+                    }
                   }
                 }
               } catch (RuntimeException e) {
