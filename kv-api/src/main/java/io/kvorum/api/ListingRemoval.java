@@ -8,6 +8,7 @@ import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.DefaultRead;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -39,6 +40,9 @@ record ListingRemoval(
 
   /** With this much for each key, a step stays far below the keys that a transaction may have. */
   private static final int KEY_OVERHEAD = 512;
+
+  /** Few, so that a slow filter spends little time on rows that have expired meanwhile. */
+  private static final int EXPIRING_PAGE = 100;
 
   /** The owner of entries on which nothing depends. */
   record OfMap(ReplicatedKv store) implements ListingOwner {
@@ -94,8 +98,41 @@ record ListingRemoval(
       List<byte[]> keys = next.stream().map(walk.keys()::targetOf).toList();
       long now = loop.read(() -> timestampOf(KeyRange.only(keys.get(0))));
       passed = loop.read(() -> owner.store().transact(tx -> countExpiring(tx, keys, now)));
-      listed.postpone(passed);
+      if (filter == null) {
+        listed.postpone(passed);
+      } else {
+        postponeAccepted(loop, listed, keys.subList(0, passed));
+      }
     }
+  }
+
+  /*
+   * The filter meets these rows at their place, and a row that it rejects stays. It runs outside a
+   * transaction, whose timeout it could outlast.
+   */
+  private void postponeAccepted(StepLoop loop, ListedKeys listed, List<byte[]> keys) {
+    for (int done = 0; done < keys.size(); ) {
+      List<byte[]> next = keys.subList(done, Math.min(keys.size(), done + EXPIRING_PAGE));
+      for (KeyValue row : loop.read(() -> leadingListed(next))) {
+        if (row == null || passes(row)) {
+          listed.postpone(1); // its step asks again
+        } else {
+          listed.drop(1);
+        }
+        done++;
+      }
+    }
+  }
+
+  /* The newest rows of the leading keys; null for a row that is gone, or has left the listing. */
+  private List<@Nullable KeyValue> leadingListed(List<byte[]> keys) {
+    RangeReader now = walk.at(timestampOf(walk.keys().readScope())).reader();
+    ListingIndex index = walk.keys().index();
+    KeyValue stored = index == null ? null : now.entries(List.of(index.stateKey())).get(0);
+    byte[] state = stored == null ? null : stored.value();
+    List<@Nullable KeyValue> rows = new ArrayList<>(now.leadingEntries(keys));
+    rows.replaceAll(row -> row != null && isListed(state, row) ? row : null);
+    return rows;
   }
 
   /* Needs only the groups of the range, unlike the readTimestamp of a transaction or a wrapper. */
@@ -108,15 +145,13 @@ record ListingRemoval(
   }
 
   /* The leading keys whose rows are gone, or about to expire. Only advice, so no read is checked. */
-  private int countExpiring(Transaction tx, List<byte[]> keys, long now) {
+  private static int countExpiring(Transaction tx, List<byte[]> keys, long now) {
     int count = 0;
     while (count < keys.size()) {
       for (KeyValue row : KeyPages.first(tx, keys.subList(count, keys.size()), true)) {
         if (row != null
             && !Step.isAboutToExpire(TransactionInternals.of(tx).expireAtCovered(row.key()), now)) {
           return count;
-        } else if (row != null && filter != null && isListed(stateIn(tx), row)) {
-          boolean unused = passes(row); // keeps the order; the row's own step asks again
         }
         count++;
       }

@@ -224,6 +224,32 @@ class RemovalTest {
     assertThat(ids()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRowThatIsAboutToExpireStaysIfTheFilterHasRejectedItAtItsPlace(boolean byIndex) {
+    sessions.putAll(IntStream.range(0, 1_100).mapToObj(id -> new Session(id, "ann", id)).toList());
+    AtomicBoolean isFirstRow = new AtomicBoolean(true);
+    AtomicBoolean isBehindMarker = new AtomicBoolean();
+    KvListing<?> behindMarker =
+        (byIndex ? sessions.entriesBy("user") : sessions.entries())
+            .filter(
+                row -> {
+                  if (isFirstRow.getAndSet(false)) {
+                    Instances.inAnotherThread(
+                        () -> {
+                          sessions.put(new Session(0, "ann", 0, List.of(1)));
+                          IntStream.range(1_000, 1_010)
+                              .mapToObj(id -> new Session(id, "ann", id))
+                              .forEach(brief -> sessions.put(brief, Duration.ofSeconds(2)));
+                        });
+                  }
+                  return isBehindMarker.getAndSet(isBehindMarker.get() || row.getKey() == 1_050);
+                });
+
+    assertThat(behindMarker.removeAll()).isEqualTo(49);
+    assertThat(ids()).allMatch(id -> id <= 1_050);
+  }
+
   @Test
   void aFilterThatThrowsEndsTheCallAndItsStepRemovesNothing() {
     sessions.putAll(IntStream.range(0, 100).mapToObj(id -> new Session(id, "ann", id)).toList());
