@@ -30,6 +30,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.ContextStartedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
@@ -68,7 +69,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final List<String> refusals = new ArrayList<>();
   private boolean isReady;
   private boolean isRunning;
-  private boolean wasStoppedBySpring;
+  private boolean wasStoppedByRestart;
   private boolean awaitsEndOfRestart;
 
   WorkerLifecycle(
@@ -189,19 +190,27 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @Override
   public synchronized void start() {
     isRunning = true;
-    awaitsEndOfRestart = wasStoppedBySpring && context.isRunning();
-    wasStoppedBySpring = false;
+    awaitsEndOfRestart = wasStoppedByRestart && context.isRunning();
+    wasStoppedByRestart = false;
     startInBackground();
   }
 
-  /* The callback tells who calls. No event follows a stop and start by the service's code. */
+  /* No event follows a stop and start by the service's code, also through Spring's processor. */
   @Override
   public void stop(Runnable callback) {
     synchronized (this) {
-      wasStoppedBySpring = callback.getClass().getNestHost() == DefaultLifecycleProcessor.class;
+      wasStoppedByRestart =
+          callback.getClass().getNestHost() == DefaultLifecycleProcessor.class
+              && StackWalker.getInstance()
+                  .walk(calls -> calls.anyMatch(WorkerLifecycle::isRestart));
     }
     stop();
     callback.run();
+  }
+
+  private static boolean isRestart(StackWalker.StackFrame call) {
+    return call.getClassName().equals(AbstractApplicationContext.class.getName())
+        && call.getMethodName().equals("restart");
   }
 
   @Override

@@ -254,6 +254,23 @@ class JobHandlerTest {
   }
 
   @Test
+  void workersStartAgainAfterTheServiceHasCalledSpringsProcessor() {
+    try (var service = new AnnotationConfigApplicationContext()) {
+      addBeans(service);
+      service.register(Relay.class, Starter.class);
+      service.refresh();
+      Object processor = service.getBean("lifecycleProcessor");
+      boolean hasRestart = ClassUtils.hasMethod(processor.getClass(), "onRestart");
+
+      for (String call : hasRestart ? List.of("onRestart") : List.of("stop", "start")) {
+        ReflectionTestUtils.invokeMethod(processor, call);
+      }
+
+      await().atMost(PATIENCE).until(() -> hasWorkers(mails));
+    }
+  }
+
+  @Test
   void workersStartAgainAfterTheServiceHasStoppedThemWithACallback() {
     try (var service = new AnnotationConfigApplicationContext()) {
       addBeans(service);
