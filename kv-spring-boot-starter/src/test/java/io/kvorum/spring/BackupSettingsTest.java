@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 
 /** Backups and their pruning need only properties. */
 @Timeout(120)
+@Tag("slow")
+@Tag("gate")
 class BackupSettingsTest {
 
   private static final byte[] KEY = "key".getBytes(UTF_8);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The recipes of the guide to migrations. In each deployment, old and new instances write. */
+@Tag("slow")
 @Simulated
 class MigrationsGuideTest {
   private static final int ROWS = 30;
@@ -204,7 +205,6 @@ class MigrationsGuideTest {
   }
 
   @Test
-  @Tag("slow")
   @Simulated(false) // the guide's client has real sockets
   void anIndexIsBuiltBeforeItsDeployment() throws Exception {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {})) {

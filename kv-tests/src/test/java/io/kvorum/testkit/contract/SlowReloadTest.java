@@ -15,10 +15,12 @@ import io.kvorum.testkit.simulation.Simulated;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A feed blames its reload for a gap only if the reload has caused it. */
+@Tag("slow")
 @Simulated
 class SlowReloadTest {
 

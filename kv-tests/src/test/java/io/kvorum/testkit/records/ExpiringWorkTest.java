@@ -19,9 +19,11 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Long work ends while rows still expire, although a whole batch would always meet an expiry. */
+@Tag("slow")
 @Simulated
 class ExpiringWorkTest {
   private static final int ROWS = 300;
