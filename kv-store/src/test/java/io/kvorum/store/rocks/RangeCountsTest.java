@@ -23,6 +23,7 @@ import io.kvorum.store.memory.InMemoryMvccStore;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -260,6 +261,24 @@ final class RangeCountsTest {
       assertThat(count(KeyRange.only(key(i)), 1)).isEqualTo(1 - i % 2);
     }
     assertThat(store.live().get().counts().bytes()).isBetween(40_000L, 50_000L);
+  }
+
+  @Test
+  void theBoundsOfARangeCountTowardsTheLimit() {
+    KeyRange range = KeyRange.of(Arrays.copyOf(key(0), 10_000), Arrays.copyOf(key(4), 10_000));
+    assertThat(count(range, 1)).isEqualTo(2);
+    assertThat(store.live().get().counts().bytes()).isBetween(20_000L, 21_000L);
+  }
+
+  @Test
+  void aWalkThatHearsOfAMebibyteOfKeysLeavesNoFurtherBlocks() {
+    Mutation[] longKeys =
+        IntStream.range(900, 916)
+            .mapToObj(i -> Mutation.put(Arrays.copyOf(key(i), 64 << 10), key(i)))
+            .toArray(Mutation[]::new);
+    assertThat(countBeside(() -> write(longKeys))).isEqualTo(500);
+    assertThat(blocks()).as("the one before the write").isEqualTo(1);
+    assertThat(count(ALL, 2)).isEqualTo(516);
   }
 
   @Test
