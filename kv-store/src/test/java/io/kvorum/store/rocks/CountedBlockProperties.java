@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -63,6 +64,18 @@ class CountedBlockProperties {
         }
       }
     }
+  }
+
+  /** The first key of a batch has its last change, and so the block forgets that one first. */
+  @Example
+  void aBlockDoesNotAnswerForTheTimeBeforeAForgottenChange() {
+    CountedBlock block = empty(0, KEYS);
+    block.change(null, VersionBytes.put(33, new byte[0], 0));
+    for (int ts = 1; ts <= 32; ts++) {
+      block.change(null, VersionBytes.put(ts, new byte[0], 0));
+    }
+    assertThat(block.read().countAt(32)).isNegative();
+    assertThat(block.read().countAt(33)).isEqualTo(33);
   }
 
   private static void assertIsTrue(CountedBlock.State state, byte[][] versions, long ts) {
