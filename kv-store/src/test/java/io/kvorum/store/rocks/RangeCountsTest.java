@@ -14,7 +14,9 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.codec.ComponentLayout;
 import io.kvorum.api.internal.range.KeyCount;
+import io.kvorum.api.internal.range.KeyGroups;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.KeySource;
 import io.kvorum.api.internal.range.Ranges;
@@ -88,6 +90,27 @@ final class RangeCountsTest {
     KeyQuery.Answer answer = store.queryAt(new KeyCount(List.of(ALL), false, 25), 1, () -> true);
     assertThat(answer.total()).isEqualTo(25);
     assertThat(count(KeyRange.of(answer.stop(), key(KEYS)), 1)).isEqualTo(475);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4})
+  void theRunsOfAGroupAddUpWheneverAStepRunsOutOfTime(int checksInTime) {
+    long[] groups = new long[10];
+    // The first group is short, so the next scan passes several groups.
+    for (KeyRange rest = KeyRange.of(key(98), key(KEYS)); !rest.isEmpty(); ) {
+      AtomicInteger checks = new AtomicInteger();
+      KeyGroups query = new KeyGroups(rest, false, 0, new ComponentLayout(1, false), KEYS);
+      KeyQuery.Answer step = store.queryAt(query, 1, () -> checks.getAndIncrement() < checksInTime);
+      for (int run = 0; run < step.entries().size(); run++) {
+        groups[step.entries().get(run).key()[0]] += step.counts()[run];
+      }
+      if (step.stop() == null) {
+        break;
+      }
+      rest = Ranges.beyond(rest, step.stop(), false);
+    }
+
+    assertThat(groups).containsExactly(1, 50, 50, 50, 50, 50, 50, 50, 50, 50);
   }
 
   @Test

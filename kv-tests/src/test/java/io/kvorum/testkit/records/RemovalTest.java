@@ -313,6 +313,32 @@ class RemovalTest {
         .isInstanceOf(ReadTimestampCompactedException.class);
   }
 
+  /** The first cursor gives the timestamp, and the second the first keys. */
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4})
+  void itContinuesIfTheRetentionEndsBeforeItsFirstStepAndAgainBehindIt(int firstRefused) {
+    fill();
+    AtomicInteger cursors = new AtomicInteger();
+    AtomicInteger steps = new AtomicInteger();
+    AtomicInteger refusals = new AtomicInteger();
+    KvListing<?> listing =
+        watched(
+            method -> {
+              if (method.equals("transact")) {
+                steps.incrementAndGet();
+              } else if (method.equals("openCursor")
+                  && (cursors.incrementAndGet() == firstRefused
+                      || (steps.get() > 0 && refusals.get() == 1))) {
+                refusals.incrementAndGet();
+                throw new ReadTimestampCompactedException(1, 2);
+              }
+            });
+
+    assertThat(listing.removeAll()).isEqualTo(ROWS);
+    assertThat(refusals).hasValue(2);
+    assertThat(ids()).isEmpty();
+  }
+
   @Test
   void aMergeSeeksEachValueAFewTimesHoweverManyStepsItTakes() {
     KvMap<Message, String> map = kv.map("m/", Codec.ofRecord(Message.class), Codec.utf8());
