@@ -313,14 +313,14 @@ class RemovalTest {
         .isInstanceOf(ReadTimestampCompactedException.class);
   }
 
-  /** The first cursor gives the timestamp, and the second the first keys. */
+  /** Cursor 1 reads the timestamp and cursor 2 the first keys. The retention ends after those. */
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
   void itContinuesIfTheRetentionEndsBeforeItsFirstStepAndAgainBehindIt(int firstRefused) {
     fill();
     AtomicInteger cursors = new AtomicInteger();
     AtomicInteger steps = new AtomicInteger();
-    AtomicInteger refusals = new AtomicInteger();
+    List<Integer> stepsBeforeRefusals = new ArrayList<>();
     KvListing<?> listing =
         watched(
             method -> {
@@ -328,14 +328,14 @@ class RemovalTest {
                 steps.incrementAndGet();
               } else if (method.equals("openCursor")
                   && (cursors.incrementAndGet() == firstRefused
-                      || (steps.get() > 0 && refusals.get() == 1))) {
-                refusals.incrementAndGet();
+                      || (steps.get() > 0 && stepsBeforeRefusals.size() == 1))) {
+                stepsBeforeRefusals.add(steps.get());
                 throw new ReadTimestampCompactedException(1, 2);
               }
             });
 
     assertThat(listing.removeAll()).isEqualTo(ROWS);
-    assertThat(refusals).hasValue(2);
+    assertThat(stepsBeforeRefusals).containsExactly(0, 1);
     assertThat(ids()).isEmpty();
   }
 
