@@ -66,7 +66,7 @@ class CountedBlockProperties {
     }
   }
 
-  /** The first key of a batch has its last change, and so the block forgets that one first. */
+  /** A batch arrives in key order, so a block may forget its latest change first. */
   @Example
   void aBlockDoesNotAnswerForTheTimeBeforeAForgottenChange() {
     CountedBlock block = empty(0, KEYS);
