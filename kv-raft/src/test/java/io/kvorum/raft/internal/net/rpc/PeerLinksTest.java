@@ -180,6 +180,9 @@ class PeerLinksTest {
     links(Duration.ofSeconds(30));
     CallProto get = CallProto.newBuilder().setGet(ReadProto.getDefaultInstance()).build();
     CallProto cursor = CallProto.newBuilder().setScan(ReadProto.newBuilder().setPin(true)).build();
+    // gRPC opens a stream on a pool thread, which also handles the requests that arrive meanwhile.
+    await().until(() -> isTakenByTheNetwork(new PeerRequest.Call(get)) && handledOnLoop.remove());
+    handledOnLoop.clear();
 
     assertThat(isTakenByTheNetwork(new PeerRequest.Call(get))).isTrue();
     assertThat(isTakenByTheNetwork(new PeerRequest.Call(cursor))).isFalse();
