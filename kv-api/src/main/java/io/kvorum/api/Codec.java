@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.OrderedCodec;
+import io.kvorum.api.internal.codec.RecordCodec;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;

@@ -10,6 +10,16 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.ComponentLayout;
+import io.kvorum.api.internal.listing.EntryPages;
+import io.kvorum.api.internal.listing.ItemPipeline;
+import io.kvorum.api.internal.listing.KeySelection;
+import io.kvorum.api.internal.listing.ListingRemoval;
+import io.kvorum.api.internal.listing.ListingScan;
+import io.kvorum.api.internal.listing.Match;
+import io.kvorum.api.internal.listing.PageTokens;
+import io.kvorum.api.internal.listing.RangeReader;
+import io.kvorum.api.internal.listing.ReadDeadline;
+import io.kvorum.api.internal.listing.UniqueLookup;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -43,7 +53,7 @@ public final class KvListing<T> {
   private final KeySelection keys;
   private final boolean reverse;
   private final RangeReader reader;
-  private final ListingItems<T> items;
+  private final ItemPipeline<T> items;
 
   private KvListing(
       ReplicatedKv kv,
@@ -51,7 +61,7 @@ public final class KvListing<T> {
       KeySelection keys,
       boolean reverse,
       RangeReader reader,
-      ListingItems<T> items) {
+      ItemPipeline<T> items) {
     this.kv = kv;
     this.owner = owner;
     this.keys = keys;
@@ -61,13 +71,12 @@ public final class KvListing<T> {
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, MapFormat<?, ?> format, KeyRange range) {
-    return of(kv, KeySelection.of(format, range));
+    return of(kv, KeySelection.of(format.keys(), range));
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, KeySelection keys) {
     RangeReader reader = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
-    return new KvListing<>(
-        kv, new ListingRemoval.OfMap(kv), keys, false, reader, ListingItems.ENTRIES);
+    return new KvListing<>(kv, new MapOwner(kv), keys, false, reader, ItemPipeline.ENTRIES);
   }
 
   /**
@@ -223,7 +232,7 @@ public final class KvListing<T> {
     ListingIndex index = keys.index();
     byte[] unique = keys.uniqueKey();
     if (index == null || unique == null || !items.areEntries()) {
-      ListingItems.Item<T> first = firstItem();
+      ItemPipeline.Item<T> first = firstItem();
       return first == null ? null : first.value().get();
     }
     KeyValue found =
@@ -231,14 +240,14 @@ public final class KvListing<T> {
             .find(
                 reader,
                 () -> {
-                  ListingItems.Item<T> first = firstItem();
-                  return first == null ? null : first.hit().entry();
+                  ItemPipeline.Item<T> first = firstItem();
+                  return first == null ? null : first.match().entry();
                 });
-    return found == null ? null : requireNonNull(items.select().apply(Hits.Hit.of(found))).get();
+    return found == null ? null : requireNonNull(items.select().apply(Match.of(found))).get();
   }
 
-  private ListingItems.@Nullable Item<T> firstItem() {
-    List<ListingItems.Item<T>> found = items.first(timedWalk(), null, 1);
+  private ItemPipeline.@Nullable Item<T> firstItem() {
+    List<ItemPipeline.Item<T>> found = items.first(timedScan(), null, 1);
     return found.isEmpty() ? null : found.get(0);
   }
 
@@ -264,8 +273,9 @@ public final class KvListing<T> {
     PageTokens tokens = tokens();
     byte[] after = tokens.positionOf(token);
     int wanted = Math.max(limit, limit + 1); // one more shows whether a page follows
-    List<ListingItems.Item<T>> found = items.first(timedWalk(), after, wanted);
-    String next = found.size() > limit ? tokens.after(found.get(limit - 1).hit().position()) : null;
+    List<ItemPipeline.Item<T>> found = items.first(timedScan(), after, wanted);
+    String next =
+        found.size() > limit ? tokens.after(found.get(limit - 1).match().position()) : null;
     return new KvPage<>(found.stream().limit(limit).map(item -> item.value().get()).toList(), next);
   }
 
@@ -278,15 +288,15 @@ public final class KvListing<T> {
   public KvPage<T> pageWithin(@Nullable String token, PageLimit limit) {
     Preconditions.notNull(limit, "limit");
     PageTokens tokens = tokens();
-    Iterator<ListingItems.Item<T>> rest =
-        items.stream(timedWalk(), tokens.positionOf(token)).iterator();
+    Iterator<ItemPipeline.Item<T>> rest =
+        items.stream(timedScan(), tokens.positionOf(token)).iterator();
     List<T> found = new ArrayList<>();
     for (long bytes = 0; rest.hasNext(); ) {
-      ListingItems.Item<T> item = rest.next();
+      ItemPipeline.Item<T> item = rest.next();
       found.add(item.value().get());
-      bytes += EntryPages.bytesOf(item.hit().entry());
+      bytes += EntryPages.bytesOf(item.match().entry());
       if (found.size() >= limit.items() || bytes >= limit.bytes()) {
-        return new KvPage<>(found, rest.hasNext() ? tokens.after(item.hit().position()) : null);
+        return new KvPage<>(found, rest.hasNext() ? tokens.after(item.match().position()) : null);
       }
     }
     return new KvPage<>(found, null);
@@ -301,19 +311,19 @@ public final class KvListing<T> {
    * UnavailableException} if the flag is still set.
    */
   public Stream<T> stream() {
-    ListingWalk walk = new ListingWalk(keys, reverse, reader, ListingTime.ofStream());
-    return items.stream(walk, null).map(item -> item.value().get());
+    ListingScan scan = new ListingScan(keys, reverse, reader, ReadDeadline.ofStream());
+    return items.stream(scan, null).map(item -> item.value().get());
   }
 
   /**
    * Returns the number of items. The first count of a range walks its keys, and the replica
-   * remembers the result for later counts. Some counts walk the range each time, such as those with
+   * remembers the result for later counts. Some counts scan the range each time, such as those with
    * a filter, through a wrapper of the store, or by an index with an expiring row in a sharded
    * store. The manual's page "Listings in detail" names all cases. The timeout bounds each step,
    * and an interrupt ends a long count.
    */
   public long count() {
-    return items.count(walk());
+    return items.count(scan());
   }
 
   /**
@@ -342,37 +352,37 @@ public final class KvListing<T> {
       }
       newest = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
     }
-    ListingWalk walk = walk().through(newest);
+    ListingScan scan = scan().through(newest);
     byte[] after = null;
     if (items.skip() > 0) {
-      List<ListingItems.Item<T>> lastKept = items.skipping(items.skip() - 1).first(walk, null, 1);
+      List<ItemPipeline.Item<T>> lastKept = items.skipping(items.skip() - 1).first(scan, null, 1);
       if (lastKept.isEmpty()) {
         return 0;
       }
-      after = lastKept.get(0).hit().position();
+      after = lastKept.get(0).match().position();
     }
     ListingRemoval removal =
-        new ListingRemoval(owner, walk, items.isFiltered() ? items::passes : null, after);
+        new ListingRemoval(owner, scan, items.isFiltered() ? items::passes : null, after);
     return reader instanceof RangeReader.OfTransaction in
         ? removal.atOnce(in.transaction())
         : removal.inSteps();
   }
 
-  private ListingWalk walk() {
-    return new ListingWalk(keys, reverse, reader, ListingTime.unlimited());
+  private ListingScan scan() {
+    return new ListingScan(keys, reverse, reader, ReadDeadline.unlimited());
   }
 
   /* A call that may pass any number of entries gets one deadline for all its reads. */
-  private ListingWalk timedWalk() {
+  private ListingScan timedScan() {
     if (items.areEntries() && !keys.isMerged()) {
-      return walk();
+      return scan();
     }
     StoreInternals store = StoreInternals.of(kv);
     RangeReader timed =
         reader instanceof RangeReader.OfStore of
             ? new RangeReader.OfStore(store.withOneDeadline(), of.options())
             : reader;
-    return new ListingWalk(keys, reverse, timed, ListingTime.of(store.target().callTimeout()));
+    return new ListingScan(keys, reverse, timed, ReadDeadline.of(store.target().callTimeout()));
   }
 
   private PageTokens tokens() {
@@ -386,7 +396,7 @@ public final class KvListing<T> {
     return new KvListing<>(kv, owner, other, reverse, reader, items);
   }
 
-  private <U> KvListing<U> showing(ListingItems<U> other) {
+  private <U> KvListing<U> showing(ItemPipeline<U> other) {
     return new KvListing<>(kv, owner, keys, reverse, reader, other);
   }
 
@@ -400,6 +410,16 @@ public final class KvListing<T> {
     if (items.isGrouped()) {
       throw new InvalidArgumentException(
           call + "() cannot follow counts(), whose items are groups and not entries");
+    }
+  }
+
+  /** The owner of entries on which nothing depends. */
+  private record MapOwner(ReplicatedKv store) implements ListingOwner {
+    @Override
+    public List<byte[]> remove(Transaction tx, byte[] key) {
+      GuardedKv.checkGuards(store, tx);
+      tx.delete(key);
+      return List.of(key);
     }
   }
 }

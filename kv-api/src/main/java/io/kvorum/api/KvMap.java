@@ -7,6 +7,7 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.listing.KeySelection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -203,7 +204,7 @@ public final class KvMap<K, V> {
    */
   public KvListing<KvEntry<K, V>> entriesBy(ListingIndex index) {
     Preconditions.notNull(index, "index");
-    return KvListing.of(kv, KeySelection.of(format, index)).map(format::toEntry);
+    return KvListing.of(kv, KeySelection.of(format.keys(), index)).map(format::toEntry);
   }
 
   private KvListing<KeyValue> stored(KeyRange range) {

@@ -5,6 +5,7 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.api.internal.codec.Digest;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.time.HostTime;
 import java.nio.ByteBuffer;

@@ -4,11 +4,13 @@ package io.kvorum.api;
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.codec.Digest;
+import io.kvorum.api.internal.codec.KeyFormat;
+import io.kvorum.api.internal.codec.RecordCodec;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,8 +34,7 @@ final class MapFormat<K, V> {
 
   private static final int VERSION_BYTES = 16;
 
-  private final byte[] prefix;
-  private final Codec<K> keys;
+  private final KeyFormat<K> keys;
   private final Codec<V> values;
   private final ValueComparison<V> comparison = new ValueComparison<>(this);
 
@@ -44,8 +45,7 @@ final class MapFormat<K, V> {
   private MapFormat(byte[] prefix, Codec<K> keys, Codec<V> values) {
     Preconditions.notNull(keys, "keys");
     Preconditions.notNull(values, "values");
-    this.prefix = prefix;
-    this.keys = keys;
+    this.keys = new KeyFormat<>(prefix, keys);
     this.values = values;
   }
 
@@ -59,7 +59,7 @@ final class MapFormat<K, V> {
     return Codec.utf8().encode(prefix);
   }
 
-  Codec<K> keys() {
+  KeyFormat<K> keys() {
     return keys;
   }
 
@@ -68,26 +68,7 @@ final class MapFormat<K, V> {
   }
 
   byte[] key(K key) {
-    Preconditions.notNull(key, "key");
-    return concat(prefix, keys.encode(key));
-  }
-
-  /** A key as the bound of a listing: each null component stands for the lowest value. */
-  byte[] bound(K key) {
-    Codec<?> codec = keys;
-    return codec instanceof RecordCodec<?> records
-        ? concat(prefix, records.encodeBound(key))
-        : key(key);
-  }
-
-  static byte[] concat(byte[] head, byte[] tail) {
-    byte[] whole = Arrays.copyOf(head, head.length + tail.length);
-    System.arraycopy(tail, 0, whole, head.length, tail.length);
-    return whole;
-  }
-
-  byte[] withoutPrefix(byte[] key) {
-    return Arrays.copyOfRange(key, prefix.length, key.length);
+    return keys.key(key);
   }
 
   byte[] value(V value) {
@@ -97,7 +78,7 @@ final class MapFormat<K, V> {
 
   K toKey(byte[] key) {
     try {
-      return keys.decode(withoutPrefix(key));
+      return keys.codec().decode(keys.withoutPrefix(key));
     } catch (Exception e) {
       throw new CodecException("key", key, unchecked(e));
     }
@@ -157,12 +138,12 @@ final class MapFormat<K, V> {
   }
 
   byte[] prefix() {
-    return prefix.clone();
+    return keys.prefix().clone();
   }
 
   /** All keys of the map. */
   KeyRange range() {
-    return KeyRange.prefix(prefix);
+    return keys.range();
   }
 
   /** The keys from {@code from}, inclusive, to {@code to}, exclusive; null is no bound. */
@@ -174,9 +155,9 @@ final class MapFormat<K, V> {
 
   /* A whole key is an exact bound. A record that ends with null names only its leading components. */
   private byte[] rangeBound(K key) {
-    Codec<?> codec = keys;
+    Codec<?> codec = keys.codec();
     return codec instanceof RecordCodec<?> records && records.endsWithNull(key)
-        ? bound(key)
+        ? keys.bound(key)
         : key(key);
   }
 

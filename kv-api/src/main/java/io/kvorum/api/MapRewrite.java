@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.listing.EntryPages;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -4,6 +4,7 @@ package io.kvorum.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.internal.listing.KeySelection;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
@@ -225,7 +226,8 @@ class CodecProperties {
     Folder key = folder(random);
     Folder wanted = folder(random);
     var format = new MapFormat<>("f/", Codec.ofRecord(Folder.class), Codec.utf8());
-    KeySelection one = KeySelection.of(format, format.range()).under(new Object[] {wanted.owner()});
+    KeySelection one =
+        KeySelection.of(format.keys(), format.range()).under(new Object[] {wanted.owner()});
     KeySelection two = one.under(new Object[] {wanted.number()});
     byte[] stored = format.key(key);
     boolean sameOwner = Objects.equals(key.owner(), wanted.owner());

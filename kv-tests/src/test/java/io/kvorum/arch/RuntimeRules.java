@@ -85,7 +85,7 @@ final class RuntimeRules {
       Map.ofEntries(
           // Mirrors and leases work on any ReplicatedKv, also without a node.
           Map.entry("api.KvMirror", CLOCK),
-          Map.entry("api.ListingTime", CLOCK),
+          Map.entry("api.internal.listing.ReadDeadline", CLOCK),
           Map.entry("api.MirrorThreads", BOTH),
           Map.entry("api.ReplicatedKv", CLOCK),
           Map.entry("api.internal.time.HostTime", CLOCK),

@@ -3,13 +3,14 @@ package io.kvorum.api.internal;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.KvListing;
 import io.kvorum.api.internal.codec.ComponentLayout;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** A secondary index of a map, through which a {@link KvListing} reads. Tables implement it. */
+/**
+ * A secondary index of a map, through which a {@primaryKey KvListing} reads. Tables implement it.
+ */
 public interface ListingIndex {
   /** Of each component. */
   ComponentLayout LAYOUT = new ComponentLayout(-1, true);
@@ -17,19 +18,22 @@ public interface ListingIndex {
   /** The prefix of all entries of the index. */
   byte[] prefix();
 
-  /** A range that covers the index, its targets and its {@link #stateKey}. */
+  /** A range that covers the index, its rows and its {@primaryKey #schemaKey}. */
   KeyRange scope();
 
-  /** The prefix of the map. An entry's value after this prefix is the key of its target. */
-  byte[] targetPrefix();
+  /** The prefix of the map. An entry's value after this prefix is the key of its row. */
+  byte[] rowPrefix();
 
-  /** The key that says whether the index can be used. Every read includes it. */
-  byte[] stateKey();
+  /**
+   * The key of the table's schema, which says whether the index can be used. Every read includes
+   * it.
+   */
+  byte[] schemaKey();
 
   /** The number of indexed fields. */
   int components();
 
-  /** The component that takes each element of a collection; -1 if a target has one entry. */
+  /** The component that takes each element of a collection; -1 if a row has one entry. */
   int elementComponent();
 
   boolean isUnique();
@@ -44,25 +48,23 @@ public interface ListingIndex {
   byte[] encode(int first, List<@Nullable Object> components);
 
   /**
-   * The keys of a target's entries; null if its value is damaged. Throws if the index cannot be
-   * used.
+   * The keys of a row's entries; null if its value is damaged. Throws if the index cannot be used.
    *
-   * @param state as for {@link #confirmation}
-   * @param link the value of these entries
+   * @param schema as for {@primaryKey #confirmation}
+   * @param primaryKey the value of these entries
    */
-  @Nullable List<byte[]> entryKeys(byte @Nullable [] state, byte[] link, byte[] target);
+  @Nullable List<byte[]> entryKeys(byte @Nullable [] schema, byte[] primaryKey, byte[] row);
 
-  /** Whether an entry may lack its target for good, so that the targets must confirm a count. */
+  /** Whether an entry may lack its row for good, so that the rows must confirm a count. */
   boolean hasStaleEntries();
 
-  /** An entry was met that no target confirms, and neither an expiry nor a commit explains it. */
+  /** An entry was met that no row confirms, and neither an expiry nor a commit explains it. */
   void foundStaleEntry();
 
   /**
-   * Tells whether an entry counts, given the value of its target. Throws if the index cannot be
-   * used.
+   * Tells whether an entry counts, given the value of its row. Throws if the index cannot be used.
    *
-   * @param state the value of {@link #stateKey} in the state from which the entries come
+   * @param schema the value of {@primaryKey #schemaKey} in the snapshot from which the entries come
    */
-  BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] state);
+  BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] schema);
 }

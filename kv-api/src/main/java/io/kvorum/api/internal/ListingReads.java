@@ -51,10 +51,10 @@ public interface ListingReads {
    * Answers one step of a query next to the data. Null if the caller must scan instead.
    *
    * @param scope covers all keys that the listing reads at the step's timestamp
-   * @param stateKey is read from the same state
+   * @param schemaKey is read from the same state
    */
-  default @Nullable Step query(
-      KeyQuery query, KeyRange scope, byte @Nullable [] stateKey, ReadOptions options) {
+  default @Nullable QueryResult query(
+      KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey, ReadOptions options) {
     return null;
   }
 
@@ -73,9 +73,10 @@ public interface ListingReads {
    * An answer, and the state that it is from.
    *
    * @param timestamp as from {@link #snapshotOf}
-   * @param state the value of the state key
+   * @param schema the value of the schema key
    */
-  record Step(KeyQuery.Answer answer, long timestamp, byte @Nullable [] state, Spread spread) {}
+  record QueryResult(
+      KeyQuery.Answer answer, long timestamp, byte @Nullable [] schema, Spread spread) {}
 
   /** Where the scope of a listing lies, from the narrowest to the widest. */
   enum Spread {

@@ -146,17 +146,17 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
   }
 
   @Override
-  public @Nullable Step query(
+  public @Nullable QueryResult query(
       KeyQuery query, KeyRange scope, byte @Nullable [] stateKey, ReadOptions options) {
     Deadline deadline = client.check(scope, options);
     boolean isInBody = StoreReads.isInBody(router.storeId());
     if (isInBody && !(query instanceof KeyCount)) {
       return null; // the scans that replace it join the read set
     }
-    return times.<@Nullable Step>time(
+    return times.<@Nullable QueryResult>time(
         Call.SCAN,
         () ->
-            router.<@Nullable Step>read(
+            router.<@Nullable QueryResult>read(
                 options,
                 deadline,
                 routing -> {
@@ -170,7 +170,7 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
                         pieces.get(0).reads().query(query, scope, stateKey, options, deadline);
                     return found == null
                         ? null
-                        : new Step(found.answer(), found.timestamp(), found.state(), spread);
+                        : new QueryResult(found.answer(), found.timestamp(), found.state(), spread);
                   }
                   ReadOptions.At at =
                       new ReadOptions.At(
@@ -184,7 +184,7 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
                   }
                   List<KeyValue> state =
                       stateKey == null ? List.of() : client.getAll(List.of(stateKey), at, deadline);
-                  return new Step(
+                  return new QueryResult(
                       answer,
                       at.timestamp(),
                       state.isEmpty() ? null : state.get(0).value(),

@@ -684,12 +684,12 @@ public final class RowStore {
     }
 
     @Override
-    public byte[] targetPrefix() {
+    public byte[] rowPrefix() {
       return rowPrefix;
     }
 
     @Override
-    public byte[] stateKey() {
+    public byte[] schemaKey() {
       return schemaKey;
     }
 

@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.ComponentLayout;
+import io.kvorum.api.internal.codec.KeyFormat;
 import io.kvorum.api.internal.codec.OrderedCodec;
+import io.kvorum.api.internal.codec.RecordCodec;
 import io.kvorum.api.internal.range.KeyMerge;
 import io.kvorum.api.internal.range.KeySource;
 import io.kvorum.api.internal.range.Position;
@@ -34,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * @param branches ascending; exactly one unless the selection is merged
  * @param after of a merged selection: it begins behind this position
  */
-record KeySelection(
-    MapFormat<?, ?> format,
+public record KeySelection(
+    KeyFormat<?> format,
     @Nullable ListingIndex index,
     KeyRange scope,
     List<Branch> branches,
@@ -70,12 +77,12 @@ record KeySelection(
     static final Given NOTHING = new Given(0, Map.of(), false, false, false);
   }
 
-  static KeySelection of(MapFormat<?, ?> format, KeyRange scope) {
+  public static KeySelection of(KeyFormat<?> format, KeyRange scope) {
     return new KeySelection(
         format, null, scope, List.of(new Branch(format.prefix(), scope)), Given.NOTHING, null);
   }
 
-  static KeySelection of(MapFormat<?, ?> format, ListingIndex index) {
+  public static KeySelection of(KeyFormat<?> format, ListingIndex index) {
     byte[] prefix = index.prefix();
     KeyRange scope = KeyRange.prefix(prefix);
     return new KeySelection(
@@ -84,7 +91,7 @@ record KeySelection(
 
   // ---- narrowing -----------------------------------------------------------------------------
 
-  KeySelection under(@Nullable Object[] components) {
+  public KeySelection under(@Nullable Object[] components) {
     checkGiven(components);
     checkHasPrefixes("under");
     if (!hasComponents()) {
@@ -107,7 +114,7 @@ record KeySelection(
             given.components + components.length, nulls, given.isMerged, given.mayRepeat, false));
   }
 
-  KeySelection underAny(Collection<?> values) {
+  public KeySelection underAny(Collection<?> values) {
     Preconditions.notNull(values, "values");
     checkHasPrefixes("underAny");
     List<byte[]> tails = new ArrayList<>(values.size());
@@ -151,7 +158,7 @@ record KeySelection(
     for (Branch branch : branches) {
       KeyRange last = null;
       for (byte[] tail : tails) {
-        byte[] prefix = hasComponents() ? MapFormat.concat(branch.prefix, tail) : tail;
+        byte[] prefix = hasComponents() ? KeyFormat.concat(branch.prefix, tail) : tail;
         if (last == null || !last.contains(prefix)) {
           last = KeyRange.prefix(prefix);
           longer.add(new Branch(prefix, branch.range.intersection(last)));
@@ -174,7 +181,7 @@ record KeySelection(
       throw new InvalidArgumentException(call + "() must be called before from() and to()");
     } else if (hasComponents()) {
       return;
-    } else if (!format.keys().equals(Codec.utf8()) && !format.keys().equals(Codec.bytes())) {
+    } else if (!format.codec().equals(Codec.utf8()) && !format.codec().equals(Codec.bytes())) {
       throw new InvalidArgumentException(
           call
               + "() needs keys encoded with Codec.ofRecord, utf8 or bytes; use from()"
@@ -185,11 +192,11 @@ record KeySelection(
     }
   }
 
-  KeySelection from(@Nullable Object[] components) {
+  public KeySelection from(@Nullable Object[] components) {
     return bounded(components, false);
   }
 
-  KeySelection to(@Nullable Object[] components) {
+  public KeySelection to(@Nullable Object[] components) {
     return bounded(components, true);
   }
 
@@ -210,7 +217,7 @@ record KeySelection(
       return beyond(boundsAt(wholeKey(format, components)), isUpper);
     }
     byte[] encoded = encode(components, true);
-    return beyond(prefix -> MapFormat.concat(prefix, encoded), isUpper);
+    return beyond(prefix -> KeyFormat.concat(prefix, encoded), isUpper);
   }
 
   /* For each prefix, the first key that the listing does not show before this one. */
@@ -221,7 +228,7 @@ record KeySelection(
     }
     byte[] suffix = Arrays.copyOfRange(key, length, key.length);
     return prefix -> {
-      byte[] tied = MapFormat.concat(prefix, suffix);
+      byte[] tied = KeyFormat.concat(prefix, suffix);
       return Arrays.compareUnsigned(tied, key) < 0 ? Ranges.behind(tied, false) : tied;
     };
   }
@@ -274,7 +281,7 @@ record KeySelection(
     return new KeySelection(format, index, scope, rest, bounded, after);
   }
 
-  /** The entries that a walk reaches after a position. */
+  /** The entries that a scan reaches after a position. */
   KeySelection behind(byte[] position, boolean reverse) {
     return given.isMerged
         ? new KeySelection(format, index, scope, branches, given, Position.of(position))
@@ -307,12 +314,12 @@ record KeySelection(
 
   // ---- reading -------------------------------------------------------------------------------
 
-  boolean isMerged() {
+  public boolean isMerged() {
     return given.isMerged;
   }
 
   /** The smallest range that has all keys. */
-  KeyRange range() {
+  public KeyRange range() {
     if (branches.isEmpty()) {
       return KeyRange.of(format.prefix(), format.prefix());
     }
@@ -322,7 +329,7 @@ record KeySelection(
         : KeyRange.of(first.start(), branches.get(branches.size() - 1).range.end());
   }
 
-  /** All that a listing reads, with the targets and the state of its index. */
+  /** All that a listing reads, with the rows and the state of its index. */
   KeyRange readScope() {
     return index == null ? range() : index.scope();
   }
@@ -334,7 +341,7 @@ record KeySelection(
       awaited.add(range());
     }
     if (index != null) {
-      awaited.add(KeyRange.only(index.stateKey()));
+      awaited.add(KeyRange.only(index.schemaKey()));
     }
     return awaited;
   }
@@ -356,7 +363,7 @@ record KeySelection(
   }
 
   /** Whether a key of the ranges is selected. */
-  boolean includes(byte[] key) {
+  public boolean includes(byte[] key) {
     return given.nulls.isEmpty() || records().hasNulls(format.withoutPrefix(key), given.nulls);
   }
 
@@ -373,7 +380,7 @@ record KeySelection(
   }
 
   /** The key of the only index entry that can be selected; null if there can be more. */
-  byte @Nullable [] uniqueKey() {
+  public byte @Nullable [] uniqueKey() {
     return index != null && !given.isBounded && !given.isMerged && index.isUniqueKey(prefix())
         ? prefix()
         : null;
@@ -385,24 +392,25 @@ record KeySelection(
   }
 
   /** The key in the map to which a selected entry leads. */
-  byte[] targetOf(KeyValue entry) {
-    return index == null ? entry.key() : MapFormat.concat(index.targetPrefix(), entry.value());
+  byte[] rowKeyOf(KeyValue entry) {
+    return index == null ? entry.key() : KeyFormat.concat(index.rowPrefix(), entry.value());
   }
 
   /**
    * The position of an index entry with this key and value; null if it is in none of the ranges.
    */
-  byte @Nullable [] positionOf(byte[] key, byte[] link) {
+  byte @Nullable [] positionOf(byte[] key, byte[] primaryKey) {
     Branch branch = branchOf(key);
     if (branch == null || !branch.range.contains(key)) {
       return null;
     }
     return given.isMerged
-        ? new Position(Arrays.copyOfRange(key, branch.prefix.length, key.length), link).bytes()
+        ? new Position(Arrays.copyOfRange(key, branch.prefix.length, key.length), primaryKey)
+            .bytes()
         : key;
   }
 
-  /** Whether a walk reaches a position after another. */
+  /** Whether a scan reaches a position after another. */
   boolean follows(byte[] position, byte[] other, boolean reverse) {
     int order =
         given.isMerged
@@ -418,7 +426,7 @@ record KeySelection(
    *
    * @throws InvalidArgumentException if there is none
    */
-  ComponentLayout nextLayout() {
+  public ComponentLayout nextLayout() {
     if (!hasComponents()
         || given.components >= (index != null ? index.components() : records().components())) {
       throw new InvalidArgumentException(
@@ -464,11 +472,11 @@ record KeySelection(
   }
 
   private boolean hasComponents() {
-    return index != null || format.keys() instanceof RecordCodec;
+    return index != null || format.codec() instanceof RecordCodec;
   }
 
   private RecordCodec<?> records() {
-    return (RecordCodec<?>) format.keys();
+    return (RecordCodec<?>) format.codec();
   }
 
   private byte[] encode(@Nullable Object[] components, boolean isBound) {
@@ -478,7 +486,7 @@ record KeySelection(
   }
 
   @SuppressWarnings("unchecked") // the codec checks the type
-  private static <K> byte[] wholeKey(MapFormat<K, ?> format, @Nullable Object[] components) {
+  private static <K> byte[] wholeKey(KeyFormat<K> format, @Nullable Object[] components) {
     Object key = components[0];
     if (components.length > 1 || key == null) {
       throw new InvalidArgumentException(
@@ -486,7 +494,7 @@ record KeySelection(
               + " not be null");
     }
     try {
-      return format.bound((K) OrderedCodec.widen(key, format.keys()));
+      return format.bound((K) OrderedCodec.widen(key, format.codec()));
     } catch (ClassCastException e) {
       throw new InvalidArgumentException(
           key.getClass().getTypeName() + " is not the key type of this listing");

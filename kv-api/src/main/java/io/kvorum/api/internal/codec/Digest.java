@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.codec;
 
-import io.kvorum.api.internal.codec.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Arrays;
 
 /** SHA-256, for versions of entries and checksums of page tokens. */
-final class Digest {
+public final class Digest {
 
   private Digest() {}
 
   /** The first {@code length} bytes of the hash of the parts, each preceded by its length. */
-  static byte[] of(int length, byte[]... parts) {
+  public static byte[] of(int length, byte[]... parts) {
     MessageDigest digest = Hashes.sha256();
     for (byte[] part : parts) {
       digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(part.length).array());

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.range.KeySource;
 import java.util.ArrayDeque;
@@ -15,31 +18,31 @@ import org.jspecify.annotations.Nullable;
  * They come from one snapshot for as long as the store keeps it, and then from a new one, up to the
  * entry that was the last at first. A call that has thrown can be repeated. One thread.
  */
-final class ListedKeys {
+final class SnapshotKeys {
   /** Each request of a merge seeks all its ranges again, so a merge gets at most so many. */
   private static final int MERGED_RANGES = 256;
 
   private static final long MAX_POSTPONED_BYTES = 8 << 20;
   private static final int KEY_OVERHEAD = 64;
 
-  private final ListingWalk newest;
+  private final ListingScan newest;
   private final ToLongFunction<KeyRange> timestampOf;
   private final Queue<KeySelection> parts;
   private final List<KeyValue> waiting = new ArrayList<>();
   private final List<KeyValue> postponed = new ArrayList<>();
   private long room = MAX_POSTPONED_BYTES;
-  private @Nullable ListingWalk snapshot;
+  private @Nullable ListingScan snapshot;
   private boolean isSnapshotUnused;
   private byte @Nullable [] last;
 
   // Of the first part.
-  private @Nullable Hits hits;
+  private @Nullable MatchCursor matches;
   private byte @Nullable [] position;
 
   /**
    * @param isOrdered whether the keys of a merge must come in its order
    */
-  ListedKeys(ListingWalk newest, boolean isOrdered, ToLongFunction<KeyRange> timestampOf) {
+  SnapshotKeys(ListingScan newest, boolean isOrdered, ToLongFunction<KeyRange> timestampOf) {
     this.newest = newest;
     this.timestampOf = timestampOf;
     parts = new ArrayDeque<>(newest.keys().split(isOrdered ? Integer.MAX_VALUE : MERGED_RANGES));
@@ -57,7 +60,7 @@ final class ListedKeys {
         }
         return List.copyOf(waiting.subList(0, Math.min(count, waiting.size())));
       } catch (RuntimeException e) {
-        hits = null;
+        matches = null;
         if (!(e instanceof ReadTimestampCompactedException) || isSnapshotUnused) {
           throw e;
         }
@@ -89,36 +92,38 @@ final class ListedKeys {
   }
 
   private void fill(int count) {
-    ListingWalk pinned = snapshot != null ? snapshot : pin();
+    ListingScan pinned = snapshot != null ? snapshot : pin();
     KeySelection keys = newest.keys();
     while (waiting.size() < count && !parts.isEmpty()) {
-      hits = hits != null ? hits : pinned.over(parts.element()).behind(position).positions();
-      Hits.Hit hit = hits.next();
-      if (hit == null || (last != null && keys.follows(hit.position(), last, newest.reverse()))) {
+      matches =
+          matches != null ? matches : pinned.over(parts.element()).behind(position).positions();
+      Match match = matches.next();
+      if (match == null
+          || (last != null && keys.follows(match.position(), last, newest.reverse()))) {
         parts.remove();
-        hits = null;
+        matches = null;
         position = null;
       } else {
-        KeyValue entry = hit.entry();
+        KeyValue entry = match.entry();
         waiting.add(keys.index() != null ? entry : new KeyValue(entry.key(), KeySource.NO_VALUE));
-        position = hit.position();
+        position = match.position();
         isSnapshotUnused = false;
       }
     }
     if (last == null && !parts.isEmpty()) {
-      Hits.Hit end = pinned.reversed().positions().next();
+      Match end = pinned.reversed().positions().next();
       last = end == null ? null : end.position();
     }
     isSnapshotUnused = false;
   }
 
-  private ListingWalk pin() {
+  private ListingScan pin() {
     isSnapshotUnused = true;
-    ListingWalk pinned = newest.at(timestampOf.applyAsLong(newest.keys().readScope()));
+    ListingScan pinned = newest.at(timestampOf.applyAsLong(newest.keys().readScope()));
     ListingIndex index = newest.keys().index();
     if (index != null) {
-      KeyValue state = pinned.reader().entries(List.of(index.stateKey())).get(0);
-      var unused = index.confirmation(state == null ? null : state.value()); // it may be dropped
+      KeyValue schema = pinned.reader().entries(List.of(index.schemaKey())).get(0);
+      var unused = index.confirmation(schema == null ? null : schema.value()); // it may be dropped
     }
     snapshot = pinned;
     return pinned;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.codec.KeyFormat;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,39 +19,39 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entries of a map in the order of an index or a merge: finds a batch of keys, and then fetches
- * their values from the same state. A walk that is no stream must end after one batch of hits.
+ * their values from the same state. A scan that is no stream must end after one batch of matches.
  */
-final class IndexWalk implements Hits {
+final class IndexScan implements MatchCursor {
   private final @Nullable ListingIndex index;
-  private ListingWalk walk;
+  private ListingScan scan;
 
   private final int batch;
 
   /** A stream holds about a MiB of values. The caller of a page holds all of them anyway. */
   private final boolean isStream;
 
-  private final Queue<Hit> fetched = new ArrayDeque<>();
+  private final Queue<Match> fetched = new ArrayDeque<>();
   private @Nullable KeySelection rest;
   private @Nullable BiPredicate<KeyValue, byte[]> counts; // known after the first read
 
   /** A range is scanned anew for each batch. A merge is costly to begin, so it goes on. */
-  private @Nullable Hits merge;
+  private @Nullable MatchCursor merge;
 
-  private final List<Hit> unresolved = new ArrayList<>();
+  private final List<Match> unresolved = new ArrayList<>();
 
-  /** A body may move an entry ahead of the walk. The limit of a transaction bounds this set. */
+  /** A body may move an entry ahead of the scan. The limit of a transaction bounds this set. */
   private final Set<ByteBuffer> seenInTransaction = new HashSet<>();
 
-  IndexWalk(ListingWalk start, int batch, boolean isStream) {
+  IndexScan(ListingScan start, int batch, boolean isStream) {
     index = start.keys().index();
-    walk = start.pinnedToKeys();
+    scan = start.pinnedToKeys();
     this.batch = batch;
     this.isStream = isStream;
     rest = start.keys();
   }
 
   @Override
-  public @Nullable Hit next() {
+  public @Nullable Match next() {
     while (fetched.isEmpty() && rest != null) {
       fetch(rest);
     }
@@ -58,77 +61,77 @@ final class IndexWalk implements Hits {
   private void fetch(KeySelection from) {
     findKeys(from);
     List<byte[]> keys = new ArrayList<>();
-    unresolved.forEach(hit -> keys.add(from.targetOf(hit.entry())));
+    unresolved.forEach(match -> keys.add(from.rowKeyOf(match.entry())));
     // A narrow snapshot serves only the first batch.
-    ListingReads.Narrow narrow = walk.narrow() == null ? null : walk.narrow().snapshot();
+    ListingReads.Narrow narrow = scan.narrow() == null ? null : scan.narrow().snapshot();
     if (narrow != null && !narrow.covers(keys.stream().map(KeyRange::only).toList())) {
       beginAgain();
       return;
     }
     if (index != null && counts == null) {
-      keys.add(0, index.stateKey());
+      keys.add(0, index.schemaKey());
     }
-    Iterator<@Nullable KeyValue> targets =
-        (isStream ? walk.reader().leadingEntries(keys) : walk.reader().entries(keys)).iterator();
+    Iterator<@Nullable KeyValue> rows =
+        (isStream ? scan.reader().leadingEntries(keys) : scan.reader().entries(keys)).iterator();
     if (index != null && counts == null) {
-      KeyValue state = targets.next();
-      counts = index.confirmation(state == null ? null : state.value());
+      KeyValue schema = rows.next();
+      counts = index.confirmation(schema == null ? null : schema.value());
     }
     int resolved = 0;
     KeyValue unconfirmed = null;
-    while (targets.hasNext()) {
-      Hit hit = unresolved.get(resolved++);
-      KeyValue target = targets.next();
-      if (target == null || (counts != null && !counts.test(hit.entry(), target.value()))) {
-        unconfirmed = hit.entry();
-      } else if (counts == null || isFirstSight(hit)) {
-        fetched.add(new Hit(hit.position(), target, 1));
+    while (rows.hasNext()) {
+      Match match = unresolved.get(resolved++);
+      KeyValue row = rows.next();
+      if (row == null || (counts != null && !counts.test(match.entry(), row.value()))) {
+        unconfirmed = match.entry();
+      } else if (counts == null || isFirstSight(match)) {
+        fetched.add(new Match(match.position(), row, 1));
       }
     }
     if (unconfirmed != null) {
-      ListingPlan.reportUnconfirmed(walk, unconfirmed);
+      CountPlan.reportUnconfirmed(scan, unconfirmed);
     }
     if (resolved == unresolved.size() && resolved < batch) {
       rest = null;
     } else if (resolved > 0) {
-      rest = from.behind(unresolved.get(resolved - 1).position(), walk.reverse());
+      rest = from.behind(unresolved.get(resolved - 1).position(), scan.reverse());
     }
     unresolved.subList(0, resolved).clear();
     if (narrow != null && rest != null && (isStream || fetched.size() < batch)) {
       beginAgain();
     } else if (narrow != null) {
-      walk = walk.through(walk.reader());
+      scan = scan.through(scan.reader());
     }
   }
 
   private void findKeys(KeySelection from) {
     if (!from.isMerged()) {
       unresolved.clear();
-      walk.reader()
-          .scan(from.range(), walk.reverse(), batch)
-          .forEach(entry -> unresolved.add(Hit.of(entry)));
+      scan.reader()
+          .scan(from.range(), scan.reverse(), batch)
+          .forEach(entry -> unresolved.add(Match.of(entry)));
       return;
     }
-    merge = merge == null ? walk.mergedKeys(batch) : merge;
-    for (Hit hit; unresolved.size() < batch && (hit = merge.next()) != null; ) {
-      unresolved.add(hit);
+    merge = merge == null ? scan.mergedKeys(batch) : merge;
+    for (Match match; unresolved.size() < batch && (match = merge.next()) != null; ) {
+      unresolved.add(match);
     }
   }
 
-  private boolean isFirstSight(Hit hit) {
-    return !(walk.reader() instanceof RangeReader.OfTransaction in)
-        || in.coversTargets()
+  private boolean isFirstSight(Match match) {
+    return !(scan.reader() instanceof RangeReader.OfTransaction in)
+        || in.coversRows()
         || seenInTransaction.add(
             ByteBuffer.wrap(
-                MapFormat.concat(walk.keys().elementAt(hit.position()), hit.entry().value())));
+                KeyFormat.concat(scan.keys().elementAt(match.position()), match.entry().value())));
   }
 
   private void beginAgain() {
-    walk = walk.widened();
+    scan = scan.widened();
     counts = null;
     merge = null;
     unresolved.clear();
     fetched.clear();
-    rest = walk.keys();
+    rest = scan.keys();
   }
 }

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
-import static io.kvorum.api.ListingWay.COUNTS;
-import static io.kvorum.api.ListingWay.KEYS;
-import static io.kvorum.api.ListingWay.Question.ORDER;
-import static io.kvorum.api.ListingWay.Question.TOTAL;
-import static io.kvorum.api.ListingWay.ROWS;
 import static io.kvorum.api.internal.ListingReads.Spread.ONE_GROUP;
 import static io.kvorum.api.internal.ListingReads.Spread.SPLIT;
 import static io.kvorum.api.internal.ListingReads.Spread.UNSHARDED;
+import static io.kvorum.api.internal.listing.AccessPath.COUNTS;
+import static io.kvorum.api.internal.listing.AccessPath.KEYS;
+import static io.kvorum.api.internal.listing.AccessPath.Question.ORDER;
+import static io.kvorum.api.internal.listing.AccessPath.Question.TOTAL;
+import static io.kvorum.api.internal.listing.AccessPath.ROWS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.ListingWay.Report;
+import io.kvorum.api.Codec;
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.codec.KeyFormat;
+import io.kvorum.api.internal.listing.AccessPath.Report;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -22,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The choice of a listing's way, and the table of the reference that describes it. */
-class ListingWayTest {
+/** The choice of a listing's path, and the table of the reference that describes it. */
+class AccessPathTest {
   record Key(String name, int number) {}
 
   private record Case(KeySelection keys, boolean isFiltered, Report store) {
@@ -31,15 +33,15 @@ class ListingWayTest {
       this(keys, false, store);
     }
 
-    List<ListingWay> ways() {
+    List<AccessPath> paths() {
       return List.of(
-          ListingWay.of(keys, TOTAL, isFiltered, store),
-          ListingWay.of(keys, ORDER, isFiltered, store));
+          AccessPath.of(keys, TOTAL, isFiltered, store),
+          AccessPath.of(keys, ORDER, isFiltered, store));
     }
   }
 
-  private static final MapFormat<Key, byte[]> FORMAT =
-      new MapFormat<>("m/", Codec.ofRecord(Key.class), Codec.bytes());
+  private static final KeyFormat<Key> FORMAT =
+      new KeyFormat<>("m/".getBytes(UTF_8), Codec.ofRecord(Key.class));
   private static final KeySelection MAP = KeySelection.of(FORMAT, FORMAT.range());
   private static final KeySelection INDEX = index(-1, false);
   private static final Report EXPIRING = new Report(true, ONE_GROUP, true, false);
@@ -76,7 +78,7 @@ class ListingWayTest {
                 .singleElement()
                 .satisfies(
                     cells ->
-                        assertThat(example.ways())
+                        assertThat(example.paths())
                             .containsOnly(cells[2].contains("yes") ? ROWS : KEYS)));
   }
 
@@ -89,7 +91,7 @@ class ListingWayTest {
                 new Case(INDEX, new Report(true, SPLIT, false, false)),
                 new Case(index(0, false), Report.BEST),
                 new Case(MAP.under(new Object[] {"a"}), EXPIRING.and(TORN))))
-        .allSatisfy(example -> assertThat(example.ways()).containsOnly(COUNTS));
+        .allSatisfy(example -> assertThat(example.paths()).containsOnly(COUNTS));
   }
 
   @Test
@@ -99,14 +101,14 @@ class ListingWayTest {
             MAP.underAny(List.of("a", "b")),
             INDEX.underAny(List.of("a", "b")),
             index(0, false).underAny(List.of("a")))) {
-      assertThat(new Case(merged, Report.BEST).ways()).containsExactly(COUNTS, KEYS);
+      assertThat(new Case(merged, Report.BEST).paths()).containsExactly(COUNTS, KEYS);
     }
   }
 
   @Test
   void aMapNeedsItsValuesOnlyForAFilter() {
-    assertThat(new Case(MAP, Report.CANNOT_COUNT).ways()).containsOnly(KEYS);
-    assertThat(new Case(MAP, true, Report.BEST).ways()).containsOnly(ROWS);
+    assertThat(new Case(MAP, Report.CANNOT_COUNT).paths()).containsOnly(KEYS);
+    assertThat(new Case(MAP, true, Report.BEST).paths()).containsOnly(ROWS);
   }
 
   @Test

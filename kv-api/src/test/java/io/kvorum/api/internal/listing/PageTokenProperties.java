@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.codec.KeyFormat;
 import io.kvorum.api.internal.range.Position;
 import io.kvorum.api.internal.range.Ranges;
 import java.nio.ByteBuffer;
@@ -64,7 +68,7 @@ class PageTokenProperties {
   }
 
   private static byte[] key(byte[] suffix) {
-    return MapFormat.concat(PREFIX, suffix);
+    return KeyFormat.concat(PREFIX, suffix);
   }
 
   private static void assertRefused(PageTokens tokens, String token) {

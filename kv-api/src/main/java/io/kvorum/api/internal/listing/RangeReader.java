@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
@@ -18,7 +24,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
-sealed interface RangeReader {
+public sealed interface RangeReader {
 
   /** The first entries, in one call. */
   List<KeyValue> scan(KeyRange range, boolean reverse, int limit);
@@ -52,7 +58,8 @@ sealed interface RangeReader {
   }
 
   /** See {@link ListingReads#query}. */
-  ListingReads.@Nullable Step query(KeyQuery query, KeyRange scope, byte @Nullable [] stateKey);
+  ListingReads.@Nullable QueryResult query(
+      KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey);
 
   /**
    * Whether the state may show a transaction in only some of its groups. The application can name
@@ -63,7 +70,7 @@ sealed interface RangeReader {
   }
 
   /** For a query that runs here, because it cannot run next to the data. The reader is pinned. */
-  default KeySource asSource(KeyRange scope, ListingTime time) {
+  default KeySource asSource(KeyRange scope, ReadDeadline time) {
     return new KeySource() {
       @Override
       public List<KeyValue> scan(KeyRange range, boolean reverse, int limit, boolean withValues) {
@@ -76,12 +83,13 @@ sealed interface RangeReader {
 
       @Override
       public Counted count(KeyRange range, boolean reverse, long limit, BooleanSupplier hasTime) {
-        ListingReads.Step step = query(new KeyCount(List.of(range), reverse, limit), scope, null);
+        ListingReads.QueryResult step =
+            query(new KeyCount(List.of(range), reverse, limit), scope, null);
         if (step != null) {
           return new Counted(
               step.answer().total(), step.answer().stop(), step.answer().firstExpiry());
         }
-        List<KeyValue> found = scan(range, reverse, (int) Math.min(limit, ListingWalk.BATCH), true);
+        List<KeyValue> found = scan(range, reverse, (int) Math.min(limit, ListingScan.BATCH), true);
         return new Counted(
             found.size(),
             found.isEmpty() ? null : Ranges.behind(found.get(found.size() - 1).key(), reverse),
@@ -91,7 +99,7 @@ sealed interface RangeReader {
   }
 
   record OfStore(ReplicatedKv kv, ReadOptions options, boolean mayBeTorn) implements RangeReader {
-    OfStore(ReplicatedKv kv, ReadOptions options) {
+    public OfStore(ReplicatedKv kv, ReadOptions options) {
       this(kv, options, options instanceof ReadOptions.At);
     }
 
@@ -100,9 +108,9 @@ sealed interface RangeReader {
     }
 
     @Override
-    public ListingReads.@Nullable Step query(
-        KeyQuery query, KeyRange scope, byte @Nullable [] stateKey) {
-      return reads().query(query, scope, stateKey, options);
+    public ListingReads.@Nullable QueryResult query(
+        KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey) {
+      return reads().query(query, scope, schemaKey, options);
     }
 
     @Override
@@ -148,20 +156,20 @@ sealed interface RangeReader {
   /**
    * The snapshot of a transaction, with its writes.
    *
-   * @param coversTargets whether the transaction depends on all targets of the index already
+   * @param coversRows whether the transaction depends on all rows of the index already
    */
-  record OfTransaction(Transaction transaction, boolean coversTargets) implements RangeReader {
+  record OfTransaction(Transaction transaction, boolean coversRows) implements RangeReader {
     @Override
-    public ListingReads.@Nullable Step query(
-        KeyQuery query, KeyRange scope, byte @Nullable [] stateKey) {
+    public ListingReads.@Nullable QueryResult query(
+        KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey) {
       TransactionInternals internals = TransactionInternals.of(transaction);
       KeyQuery.Answer answer = query instanceof KeyCount count ? internals.count(count) : null;
       return answer == null
           ? null
-          : new ListingReads.Step(
+          : new ListingReads.QueryResult(
               answer,
               0,
-              stateKey == null ? null : transaction.get(stateKey),
+              schemaKey == null ? null : transaction.get(schemaKey),
               internals.isOfShardedStore()
                   ? ListingReads.Spread.SPLIT
                   : ListingReads.Spread.UNSHARDED);
@@ -174,7 +182,7 @@ sealed interface RangeReader {
 
     @Override
     public List<@Nullable KeyValue> leadingEntries(List<byte[]> keys) {
-      return KeyPages.first(transaction, keys, coversTargets);
+      return KeyPages.first(transaction, keys, coversRows);
     }
 
     @Override

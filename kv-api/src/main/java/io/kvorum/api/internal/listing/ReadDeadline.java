@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.UnavailableException;
 import java.time.Duration;
 
 /** Ends one long read of a listing: at an interrupt, and at its deadline if it has one. */
-final class ListingTime {
+public final class ReadDeadline {
   /** A shorter read ends by itself, also in a thread that cleans up after an interrupt. */
   private static final int SHORT_READ = 1_000;
 
@@ -16,24 +17,24 @@ final class ListingTime {
   /** How many more entries an interrupted thread may pass on its way to an item. */
   private int grace;
 
-  private ListingTime(long timeoutNanos, long begun, int graceEntries) {
+  private ReadDeadline(long timeoutNanos, long begun, int graceEntries) {
     this.timeoutNanos = timeoutNanos;
     this.begun = begun;
     this.graceEntries = graceEntries;
     grace = graceEntries;
   }
 
-  static ListingTime unlimited() {
-    return new ListingTime(Long.MAX_VALUE, 0, 0);
+  public static ReadDeadline unlimited() {
+    return new ReadDeadline(Long.MAX_VALUE, 0, 0);
   }
 
   /** An interrupted stream hands out one more item, so that its consumer can see the flag. */
-  static ListingTime ofStream() {
-    return new ListingTime(Long.MAX_VALUE, 0, SHORT_READ);
+  public static ReadDeadline ofStream() {
+    return new ReadDeadline(Long.MAX_VALUE, 0, SHORT_READ);
   }
 
-  static ListingTime of(Duration timeout) {
-    return new ListingTime(timeout.toNanos(), System.nanoTime(), 0);
+  public static ReadDeadline of(Duration timeout) {
+    return new ReadDeadline(timeout.toNanos(), System.nanoTime(), 0);
   }
 
   boolean isOver() {

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingOwner;
@@ -16,7 +21,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A walk over the newest state would miss a row whose index entry moves past
+ * Implementation notes. A scan over the newest state would miss a row whose index entry moves past
  * it, in either direction. So the steps take their keys from one snapshot, and find each row by its
  * primary key. They read no range, so rows that they do not remove cause them no conflict.
  */
@@ -25,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  * One call of {@link KvListing#removeAll}. A row is read, tested and removed in one transaction, so
  * a row that has left the listing meanwhile stays.
  *
- * @param walk the whole listing, at the newest state or in the caller's transaction
+ * @param scan the whole listing, at the newest state or in the caller's transaction
  * @param lastKept the position of the last skipped item; null if none is skipped
  */
-record ListingRemoval(
+public record ListingRemoval(
     ListingOwner owner,
-    ListingWalk walk,
-    @Nullable Predicate<Hits.Hit> filter,
+    ListingScan scan,
+    @Nullable Predicate<Match> filter,
     byte @Nullable [] lastKept) {
   private static final int STEP_ENTRIES = 1_000;
 
@@ -44,36 +49,27 @@ record ListingRemoval(
   /** Few, so that a slow filter spends little time on rows that have expired meanwhile. */
   private static final int EXPIRING_PAGE = 100;
 
-  /** The owner of entries on which nothing depends. */
-  record OfMap(ReplicatedKv store) implements ListingOwner {
-    @Override
-    public List<byte[]> remove(Transaction tx, byte[] key) {
-      GuardedKv.checkGuards(store, tx);
-      tx.delete(key);
-      return List.of(key);
-    }
-  }
-
   private record Progress(int seen, long removed) {}
 
-  long atOnce(Transaction tx) {
-    ListingIndex index = walk.keys().index();
+  public long atOnce(Transaction tx) {
+    ListingIndex index = scan.keys().index();
     boolean mayBeKept = lastKept != null && index != null && index.elementComponent() >= 0;
-    return walk.behind(lastKept)
+    return scan.behind(lastKept)
         .all()
         .filter(
-            hit ->
-                (!mayBeKept || isListed(stateIn(tx), hit.entry()))
-                    && passes(hit.entry())
-                    && !owner.remove(tx, hit.entry().key()).isEmpty(),
-            walk.time())
-        .count(walk.time());
+            match ->
+                (!mayBeKept || isListed(schemaIn(tx), match.entry()))
+                    && passes(match.entry())
+                    && !owner.remove(tx, match.entry().key()).isEmpty(),
+            scan.time())
+        .count(scan.time());
   }
 
-  long inSteps() {
+  public long inSteps() {
     StepLoop loop = new StepLoop(owner.store(), "a call of removeAll()", STEP_ENTRIES, STEP_BYTES);
     // A filter may have a state, and must then meet the items in their order.
-    ListedKeys listed = new ListedKeys(walk.behind(lastKept), filter != null, this::timestampOf);
+    SnapshotKeys listed =
+        new SnapshotKeys(scan.behind(lastKept), filter != null, this::timestampOf);
     long removed = 0;
     do { // also without keys: a guard, or a body around this call, refuses the transaction
       List<KeyValue> next = loop.read(() -> listed.peek(loop.size()));
@@ -89,13 +85,13 @@ record ListingRemoval(
   }
 
   /* Otherwise the steps would follow the expiries of a log, for as long as its rows live. */
-  private void passExpiring(StepLoop loop, ListedKeys listed) {
+  private void passExpiring(StepLoop loop, SnapshotKeys listed) {
     for (int passed = STEP_ENTRIES; passed == STEP_ENTRIES; ) {
       List<KeyValue> next = loop.read(() -> listed.peek(STEP_ENTRIES));
       if (next.isEmpty() || !listed.canPostpone()) {
         return;
       }
-      List<byte[]> keys = next.stream().map(walk.keys()::targetOf).toList();
+      List<byte[]> keys = next.stream().map(scan.keys()::rowKeyOf).toList();
       long now = loop.read(() -> timestampOf(KeyRange.only(keys.get(0))));
       passed = loop.read(() -> owner.store().transact(tx -> countExpiring(tx, keys, now)));
       if (filter == null) {
@@ -110,7 +106,7 @@ record ListingRemoval(
    * The filter meets these rows at their place, and a row that it rejects stays. It runs outside a
    * transaction, whose timeout it could outlast.
    */
-  private void postponeAccepted(StepLoop loop, ListedKeys listed, List<byte[]> keys) {
+  private void postponeAccepted(StepLoop loop, SnapshotKeys listed, List<byte[]> keys) {
     for (int done = 0; done < keys.size(); ) {
       List<byte[]> next = keys.subList(done, Math.min(keys.size(), done + EXPIRING_PAGE));
       for (KeyValue row : loop.read(() -> leadingListed(next))) {
@@ -126,12 +122,12 @@ record ListingRemoval(
 
   /* The newest rows of the leading keys; null for a row that is gone, or has left the listing. */
   private List<@Nullable KeyValue> leadingListed(List<byte[]> keys) {
-    RangeReader now = walk.at(timestampOf(walk.keys().readScope())).reader();
-    ListingIndex index = walk.keys().index();
-    KeyValue stored = index == null ? null : now.entries(List.of(index.stateKey())).get(0);
-    byte[] state = stored == null ? null : stored.value();
+    RangeReader now = scan.at(timestampOf(scan.keys().readScope())).reader();
+    ListingIndex index = scan.keys().index();
+    KeyValue stored = index == null ? null : now.entries(List.of(index.schemaKey())).get(0);
+    byte[] schema = stored == null ? null : stored.value();
     List<@Nullable KeyValue> rows = new ArrayList<>(now.leadingEntries(keys));
-    rows.replaceAll(row -> row != null && isListed(state, row) ? row : null);
+    rows.replaceAll(row -> row != null && isListed(schema, row) ? row : null);
     return rows;
   }
 
@@ -160,8 +156,8 @@ record ListingRemoval(
   }
 
   private Progress step(Transaction tx, Step step, List<KeyValue> listed) {
-    List<byte[]> keys = listed.stream().limit(step.maxItems()).map(walk.keys()::targetOf).toList();
-    byte[] state = stateIn(tx);
+    List<byte[]> keys = listed.stream().limit(step.maxItems()).map(scan.keys()::rowKeyOf).toList();
+    byte[] schema = schemaIn(tx);
     KeyValue unconfirmed = null;
     int seen = 0;
     long removed = 0;
@@ -172,7 +168,7 @@ record ListingRemoval(
         hasRoom = step.admit();
         if (!hasRoom) {
           break;
-        } else if (row != null && isListed(state, row)) {
+        } else if (row != null && isListed(schema, row)) {
           List<byte[]> deleted =
               step.ask(() -> passes(row)) ? owner.remove(tx, row.key()) : List.of();
           removed += deleted.isEmpty() ? 0 : 1;
@@ -185,35 +181,35 @@ record ListingRemoval(
       }
     }
     if (unconfirmed != null && lastKept == null) { // the entry of a kept row is sound
-      ListingPlan.reportUnconfirmed(
-          walk.through(new RangeReader.OfTransaction(tx, false)), unconfirmed);
+      CountPlan.reportUnconfirmed(
+          scan.through(new RangeReader.OfTransaction(tx, false)), unconfirmed);
     }
     return new Progress(seen, removed);
   }
 
-  private byte @Nullable [] stateIn(Transaction tx) {
-    ListingIndex index = walk.keys().index();
-    return index == null ? null : tx.get(index.stateKey());
+  private byte @Nullable [] schemaIn(Transaction tx) {
+    ListingIndex index = scan.keys().index();
+    return index == null ? null : tx.get(index.schemaKey());
   }
 
   /* Whether a row has an entry in the listing, and none among the skipped items. */
-  private boolean isListed(byte @Nullable [] state, KeyValue row) {
-    KeySelection keys = walk.keys();
+  private boolean isListed(byte @Nullable [] schema, KeyValue row) {
+    KeySelection keys = scan.keys();
     ListingIndex index = keys.index();
     if (index == null) {
       return true; // a key does not move
     }
-    byte[] link = Arrays.copyOfRange(row.key(), index.targetPrefix().length, row.key().length);
-    List<byte[]> entries = index.entryKeys(state, link, row.value());
+    byte[] primaryKey = Arrays.copyOfRange(row.key(), index.rowPrefix().length, row.key().length);
+    List<byte[]> entries = index.entryKeys(schema, primaryKey, row.value());
     if (entries == null) {
       return true; // a damaged row keeps its entries
     }
     boolean isListed = false;
     for (byte[] entry : entries) {
-      byte[] position = keys.positionOf(entry, link);
+      byte[] position = keys.positionOf(entry, primaryKey);
       if (position != null
           && lastKept != null
-          && !keys.follows(position, lastKept, walk.reverse())) {
+          && !keys.follows(position, lastKept, scan.reverse())) {
         return false;
       }
       isListed |= position != null;
@@ -222,6 +218,6 @@ record ListingRemoval(
   }
 
   private boolean passes(KeyValue row) {
-    return filter == null || filter.test(Hits.Hit.of(row));
+    return filter == null || filter.test(Match.of(row));
   }
 }

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.api.CodecException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvListing;
+import io.kvorum.api.internal.codec.KeyFormat;
 import io.kvorum.api.internal.range.Position;
 import java.util.AbstractMap;
 import java.util.ArrayList;
@@ -16,19 +20,19 @@ import org.jspecify.annotations.Nullable;
  * The groups of {@link KvListing#counts}: adds up neighbouring entries that share their next
  * component. A group's {@link Position} is that component, and a tie that is empty for a null.
  */
-final class GroupWalk {
+final class GroupBy {
   private static final byte[] NULL = {};
   private static final byte[] VALUE = {1};
 
-  private final ListingWalk walk;
-  private final @Nullable Predicate<Hits.Hit> filter;
-  private final Hits runs;
-  private Hits.@Nullable Hit next;
+  private final ListingScan scan;
+  private final @Nullable Predicate<Match> filter;
+  private final MatchCursor runs;
+  private @Nullable Match next;
 
-  private GroupWalk(ListingWalk walk, @Nullable Predicate<Hits.Hit> filter, int batch) {
-    this.walk = walk;
+  private GroupBy(ListingScan scan, @Nullable Predicate<Match> filter, int batch) {
+    this.scan = scan;
     this.filter = filter;
-    runs = ListingPlan.runs(walk, filter, batch);
+    runs = CountPlan.runs(scan, filter, batch);
     next = runs.next();
   }
 
@@ -37,35 +41,32 @@ final class GroupWalk {
    *
    * @param filter only the entries that pass it are counted
    */
-  static Hits of(
-      ListingWalk walk,
-      @Nullable Predicate<Hits.Hit> filter,
-      byte @Nullable [] position,
-      int batch) {
+  static MatchCursor of(
+      ListingScan scan, @Nullable Predicate<Match> filter, byte @Nullable [] position, int batch) {
     Position after = position == null ? null : Position.of(position);
-    ListingWalk rest = after == null ? walk : walk.over(from(walk, after.suffix()));
+    ListingScan rest = after == null ? scan : scan.over(from(scan, after.suffix()));
     // Only a map reads twice, for its nulls.
-    return Hits.ofBatches(
-            new GroupWalk(rest.keys().index() == null ? rest.pinned() : rest, filter, batch)
+    return MatchCursor.ofBatches(
+            new GroupBy(rest.keys().index() == null ? rest.pinned() : rest, filter, batch)
                 ::nextGroups)
-        .filter(group -> Position.of(group.position()).follows(after, walk.reverse()), walk.time());
+        .filter(group -> Position.of(group.position()).follows(after, scan.reverse()), scan.time());
   }
 
   /* The keys of the last component are read again only if they may make a second group. */
-  private static KeySelection from(ListingWalk walk, byte[] component) {
-    KeySelection keys = walk.keys();
+  private static KeySelection from(ListingScan scan, byte[] component) {
+    KeySelection keys = scan.keys();
     boolean isWhole = keys.nextLayout().end(component, 0) == component.length;
-    boolean takesEnd = walk.reverse() == keys.mayBeNull(component);
+    boolean takesEnd = scan.reverse() == keys.mayBeNull(component);
     return keys.beyond(
         prefix -> {
-          byte[] start = MapFormat.concat(prefix, component);
+          byte[] start = KeyFormat.concat(prefix, component);
           KeyRange group = isWhole ? KeyRange.prefix(start) : KeyRange.only(start);
           return takesEnd ? requireNonNull(group.end()) : start;
         },
-        walk.reverse());
+        scan.reverse());
   }
 
-  static Map.Entry<Object, Long> toEntry(KeySelection keys, Hits.Hit group) {
+  static Map.Entry<Object, Long> toEntry(KeySelection keys, Match group) {
     Position position = Position.of(group.position());
     try {
       Object value = position.tie().length == 0 ? null : keys.decode(position.suffix());
@@ -76,33 +77,33 @@ final class GroupWalk {
   }
 
   /* In a record key, null has the bytes of the lowest value, so one component can be two groups. */
-  private @Nullable List<Hits.Hit> nextGroups() {
-    Hits.Hit first = next;
+  private @Nullable List<Match> nextGroups() {
+    Match first = next;
     if (first == null) {
       return null;
     }
-    byte[] component = walk.keys().nextComponentAt(first.position());
+    byte[] component = scan.keys().nextComponentAt(first.position());
     long count = 0;
     for (;
-        next != null && Arrays.equals(component, walk.keys().nextComponentAt(next.position()));
+        next != null && Arrays.equals(component, scan.keys().nextComponentAt(next.position()));
         next = runs.next()) {
-      walk.time().checkAtEntry();
+      scan.time().checkAtEntry();
       count += next.count();
     }
-    long nulls = walk.keys().mayBeNull(component) ? countNulls(component) : 0;
-    List<Hits.Hit> groups = new ArrayList<>(2);
+    long nulls = scan.keys().mayBeNull(component) ? countNulls(component) : 0;
+    List<Match> groups = new ArrayList<>(2);
     if (nulls > 0) {
-      groups.add(new Hits.Hit(new Position(component, NULL).bytes(), first.entry(), nulls));
+      groups.add(new Match(new Position(component, NULL).bytes(), first.entry(), nulls));
     }
     if (count > nulls) {
       groups.add(
-          walk.reverse() ? 0 : groups.size(),
-          new Hits.Hit(new Position(component, VALUE).bytes(), first.entry(), count - nulls));
+          scan.reverse() ? 0 : groups.size(),
+          new Match(new Position(component, VALUE).bytes(), first.entry(), count - nulls));
     }
     return groups;
   }
 
   private long countNulls(byte[] component) {
-    return ListingPlan.count(walk.over(walk.keys().underNull(component)), filter);
+    return CountPlan.count(scan.over(scan.keys().underNull(component)), filter);
   }
 }

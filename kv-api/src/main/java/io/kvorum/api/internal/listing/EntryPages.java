@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.range.FetchingCursor;
@@ -16,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * All entries of a range, read in pages from the state of the first page. Between two pages nothing
  * is open, so nothing needs to be closed. A page takes all entries that its cursor has fetched.
  */
-final class EntryPages implements Spliterator<KeyValue> {
+public final class EntryPages implements Spliterator<KeyValue> {
 
   static final int KIND = ORDERED | DISTINCT | NONNULL | IMMUTABLE;
 
@@ -33,7 +38,7 @@ final class EntryPages implements Spliterator<KeyValue> {
   private int wanted = FIRST_ENTRIES;
   private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
 
-  EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse, ReadOptions options) {
+  public EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse, ReadOptions options) {
     this.kv = kv;
     this.reverse = reverse;
     this.rest = range;
@@ -54,17 +59,17 @@ final class EntryPages implements Spliterator<KeyValue> {
   }
 
   /** The memory that the key and the value of an entry take. */
-  static long bytesOf(KeyValue entry) {
+  public static long bytesOf(KeyValue entry) {
     return entry.key().length + (entry.isLarge() ? 0 : entry.valueLength());
   }
 
   /** The keys behind the last page; null if none are left. */
-  @Nullable KeyRange rest() {
+  public @Nullable KeyRange rest() {
     return rest;
   }
 
   /** Reads the first page of a range. */
-  List<KeyValue> next(KeyRange range) {
+  public List<KeyValue> next(KeyRange range) {
     List<KeyValue> entries = new ArrayList<>();
     long bytes = 0;
     rest = null;

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingReads.Spread;
 
 /*
  * Implementation notes. An index entry stands for its row, because one commit writes both with one
- * expiry. Groups of a sharded store break that in two ways. Each computes an expiry from its own
+ * expiry. Groups of a sharded store break that in two paths. Each computes an expiry from its own
  * clock, and the two stay apart if a move brings entry and row together again. And each commits at
  * its own timestamp, between which the application may read.
  */
 
 /**
- * How a listing finds a total, an offset or its groups, from the cheapest way to the dearest. The
+ * How a listing finds a total, an offset or its groups, from the cheapest path to the dearest. The
  * table "Counts" in docs/reference/listings.md describes {@link #of} for users.
  */
-enum ListingWay {
+enum AccessPath {
   /** The store counts next to the data, and remembers the result. */
   COUNTS,
-  /** A walk over the keys. */
+  /** A scan over the keys. */
   KEYS,
-  /** A walk over the rows, which confirm their index entries or pass a filter. */
+  /** A scan over the rows, which confirm their index entries or pass a filter. */
   ROWS;
 
   /** What a call asks of the entries. */
@@ -37,7 +37,7 @@ enum ListingWay {
    * @param mayBeTorn see {@link RangeReader#mayBeTorn}
    */
   record Report(boolean canCount, Spread spread, boolean hasExpiries, boolean mayBeTorn) {
-    /** Before the store is asked. No report leads to a cheaper way. */
+    /** Before the store is asked. No report leads to a cheaper path. */
     static final Report BEST = new Report(true, Spread.UNSHARDED, false, false);
 
     static final Report CANNOT_COUNT = new Report(false, Spread.UNSHARDED, false, false);
@@ -52,7 +52,7 @@ enum ListingWay {
     }
   }
 
-  static ListingWay of(KeySelection keys, Question question, boolean isFiltered, Report store) {
+  static AccessPath of(KeySelection keys, Question question, boolean isFiltered, Report store) {
     ListingIndex index = keys.index();
     boolean expiresApart = store.hasExpiries && store.spread != Spread.UNSHARDED;
     boolean isTorn = store.mayBeTorn && store.spread == Spread.SPLIT;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.codec;
 
-import io.kvorum.api.internal.codec.ComponentLayout;
-import io.kvorum.api.internal.codec.OrderedCodec;
-import io.kvorum.api.internal.codec.RecordEncoder;
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Records whose bytes sort by the first component, then by the second, and so on, see {@link
  * RecordEncoder}.
  */
-final class RecordCodec<R extends Record> implements Codec<R> {
+public final class RecordCodec<R extends Record> implements Codec<R> {
 
   /** One component: how it is read from a record, and how it is written. */
   private record Part(String name, Method accessor, Codec<Object> codec) {
@@ -67,7 +66,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     this.parts = parts;
   }
 
-  static <R extends Record> RecordCodec<R> of(Class<R> type) {
+  public static <R extends Record> RecordCodec<R> of(Class<R> type) {
     return of(type, List.of());
   }
 
@@ -162,7 +161,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   }
 
   /** Whether the last component is null, or is a record that ends with null. */
-  boolean endsWithNull(Object record) {
+  public boolean endsWithNull(Object record) {
     if (parts.isEmpty()) {
       return false;
     }
@@ -174,7 +173,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   }
 
   /** The bytes of consecutive components, of which the first has the index {@code first}. */
-  byte[] encodeComponents(int first, @Nullable Object[] components, boolean isBound) {
+  public byte[] encodeComponents(int first, @Nullable Object[] components, boolean isBound) {
     if (first + components.length > parts.size()) {
       throw new InvalidArgumentException(
           "too many key components: the key has "
@@ -201,20 +200,20 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     return out.components();
   }
 
-  boolean isInstance(@Nullable Object value) {
+  public boolean isInstance(@Nullable Object value) {
     return constructor.getDeclaringClass().isInstance(value);
   }
 
-  int components() {
+  public int components() {
     return parts.size();
   }
 
-  ComponentLayout layoutOf(int component) {
+  public ComponentLayout layoutOf(int component) {
     return new ComponentLayout(parts.get(component).length(), false);
   }
 
   /** Whether these bytes of a key stand both for null and for the lowest value of a component. */
-  boolean mayBeNull(int component, byte[] encoded) {
+  public boolean mayBeNull(int component, byte[] encoded) {
     Part part = parts.get(component);
     return !part.accessor().getReturnType().isPrimitive()
         && (part.length() >= 0
@@ -223,7 +222,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   }
 
   /** The value that these bytes of a key stand for, if the component is not null. */
-  Object decodeComponent(int component, byte[] encoded) {
+  public Object decodeComponent(int component, byte[] encoded) {
     Part part = parts.get(component);
     return part.codec()
         .decode(
@@ -233,7 +232,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   }
 
   /** Whether the named components, where they {@link #mayBeNull}, are null exactly as expected. */
-  boolean hasNulls(byte[] bytes, Map<Integer, Boolean> expected) {
+  public boolean hasNulls(byte[] bytes, Map<Integer, Boolean> expected) {
     try {
       Split split = split(bytes);
       return expected.keySet().stream()

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.codec.KeyFormat;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -13,8 +18,7 @@ import org.junit.jupiter.api.Test;
 /** How much a listing takes at once from a transaction that an application has wrapped. */
 class RangeReaderTest {
 
-  private static final MapFormat<Integer, byte[]> FORMAT =
-      new MapFormat<>("m", Codec.int32(), Codec.bytes());
+  private static final KeyFormat<Integer> FORMAT = new KeyFormat<>(new byte[] {'m'}, Codec.int32());
 
   @Test
   void aCountHoldsOneBatch() {
@@ -39,13 +43,13 @@ class RangeReaderTest {
               batches.add(found.size());
               return found;
             });
-    ListingWalk walk =
-        new ListingWalk(
+    ListingScan scan =
+        new ListingScan(
             KeySelection.of(FORMAT, FORMAT.range()),
             false,
             new RangeReader.OfTransaction(tx, false),
-            ListingTime.unlimited());
-    assertThat(ListingPlan.count(walk, null)).isEqualTo(entries);
+            ReadDeadline.unlimited());
+    assertThat(CountPlan.count(scan, null)).isEqualTo(entries);
     return batches;
   }
 

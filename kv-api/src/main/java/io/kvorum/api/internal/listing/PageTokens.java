@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.codec.Digest;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
@@ -21,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 
 /** Writes and parses the page tokens of one listing. */
-record PageTokens(KeyRange range, boolean reverse, Kind kind) {
+public record PageTokens(KeyRange range, boolean reverse, Kind kind) {
   /** What the listing is sorted by. */
-  enum Kind {
+  public enum Kind {
     KEYS(0),
     MERGED(2),
     GROUPS(4);
@@ -43,7 +47,7 @@ record PageTokens(KeyRange range, boolean reverse, Kind kind) {
   private static final byte[] UNBOUNDED = {};
 
   /** The token of the page after this key. */
-  String after(byte[] lastKey) {
+  public String after(byte[] lastKey) {
     byte[] checksum =
         Digest.of(
             CHECKSUM_BYTES,
@@ -57,7 +61,7 @@ record PageTokens(KeyRange range, boolean reverse, Kind kind) {
   }
 
   /** The last position of the previous page; null for the first page. */
-  byte @Nullable [] positionOf(@Nullable String token) {
+  public byte @Nullable [] positionOf(@Nullable String token) {
     if (token == null || token.isEmpty()) {
       return null;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,30 +19,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * The steps from the entries of a listing to its items, in the order of the calls that added them.
  *
- * @param select null for a hit that a filter drops. The functions behind the last filter run only
+ * @param select null for a match that a filter drops. The functions behind the last filter run only
  *     when the item is taken from the result
  * @param skip negative until {@link KvListing#skip} is called
- * @param isGrouped whether the hits are those of {@link GroupWalk}
+ * @param isGrouped whether the matches are those of {@link GroupBy}
  * @param beforeGroups the filter that was added before {@link KvListing#counts}
  */
-record ListingItems<T>(
-    Function<Hits.Hit, @Nullable Supplier<T>> select,
+public record ItemPipeline<T>(
+    Function<Match, @Nullable Supplier<T>> select,
     boolean isFiltered,
     long skip,
     boolean isGrouped,
-    @Nullable Predicate<Hits.Hit> beforeGroups) {
+    @Nullable Predicate<Match> beforeGroups) {
 
-  static final ListingItems<KeyValue> ENTRIES =
-      new ListingItems<>(hit -> hit::entry, false, -1, false, null);
+  public static final ItemPipeline<KeyValue> ENTRIES =
+      new ItemPipeline<>(match -> match::entry, false, -1, false, null);
 
   private static final int STREAMED_GROUPS = 1_000;
 
-  record Item<T>(Hits.Hit hit, Supplier<T> value) {}
+  public record Item<T>(Match match, Supplier<T> value) {}
 
-  <U> ListingItems<U> map(Function<? super T, ? extends U> function) {
-    return new ListingItems<>(
-        hit -> {
-          Supplier<T> item = select.apply(hit);
+  public <U> ItemPipeline<U> map(Function<? super T, ? extends U> function) {
+    return new ItemPipeline<>(
+        match -> {
+          Supplier<T> item = select.apply(match);
           return item == null ? null : () -> function.apply(item.get());
         },
         isFiltered,
@@ -49,10 +51,10 @@ record ListingItems<T>(
         beforeGroups);
   }
 
-  ListingItems<T> filter(Predicate<? super T> test) {
-    return new ListingItems<>(
-        hit -> {
-          Supplier<T> item = select.apply(hit);
+  public ItemPipeline<T> filter(Predicate<? super T> test) {
+    return new ItemPipeline<>(
+        match -> {
+          Supplier<T> item = select.apply(match);
           if (item == null) {
             return null;
           }
@@ -65,13 +67,13 @@ record ListingItems<T>(
         beforeGroups);
   }
 
-  ListingItems<T> skipping(long items) {
-    return new ListingItems<>(select, isFiltered, items, isGrouped, beforeGroups);
+  public ItemPipeline<T> skipping(long items) {
+    return new ItemPipeline<>(select, isFiltered, items, isGrouped, beforeGroups);
   }
 
-  ListingItems<Map.Entry<Object, Long>> groups(KeySelection keys) {
-    return new ListingItems<>(
-        hit -> () -> GroupWalk.toEntry(keys, hit),
+  public ItemPipeline<Map.Entry<Object, Long>> groups(KeySelection keys) {
+    return new ItemPipeline<>(
+        match -> () -> GroupBy.toEntry(keys, match),
         false,
         -1,
         true,
@@ -79,29 +81,29 @@ record ListingItems<T>(
   }
 
   /** Whether each entry is one item. */
-  boolean areEntries() {
+  public boolean areEntries() {
     return !isFiltered && !isGrouped && skip <= 0;
   }
 
-  boolean passes(Hits.Hit hit) {
-    return select.apply(hit) != null;
+  public boolean passes(Match match) {
+    return select.apply(match) != null;
   }
 
-  long count(ListingWalk walk) {
+  public long count(ListingScan scan) {
     long all =
         isGrouped
-            ? GroupWalk.of(walk, beforeGroups, null, STREAMED_GROUPS)
-                .filter(this::passes, walk.time())
-                .count(walk.time())
-            : ListingPlan.count(walk, isFiltered ? this::passes : null);
+            ? GroupBy.of(scan, beforeGroups, null, STREAMED_GROUPS)
+                .filter(this::passes, scan.time())
+                .count(scan.time())
+            : CountPlan.count(scan, isFiltered ? this::passes : null);
     return Math.max(0, all - Math.max(0, skip));
   }
 
   /** The first items; behind a position, none are skipped. */
-  List<Item<T>> first(ListingWalk walk, byte @Nullable [] after, int wanted) {
+  public List<Item<T>> first(ListingScan scan, byte @Nullable [] after, int wanted) {
     Supplier<@Nullable Item<T>> items =
         open(
-            walk,
+            scan,
             after,
             isFiltered || skip > 0 ? STREAMED_GROUPS : Math.max(wanted, wanted + 1),
             rest -> isFiltered ? rest.all() : rest.first(wanted));
@@ -113,43 +115,52 @@ record ListingItems<T>(
   }
 
   /** All items. Nothing is read before the stream is consumed. */
-  Stream<Item<T>> stream(ListingWalk walk, byte @Nullable [] after) {
+  public Stream<Item<T>> stream(ListingScan scan, byte @Nullable [] after) {
     return StreamSupport.stream(
-        () -> split(open(walk, after, STREAMED_GROUPS, ListingWalk::streamed), walk.time()),
+        () -> split(open(scan, after, STREAMED_GROUPS, ListingScan::streamed), scan.time()),
         EntryPages.KIND,
         false);
   }
 
   private Supplier<@Nullable Item<T>> open(
-      ListingWalk walk, byte @Nullable [] after, int groups, Function<ListingWalk, Hits> read) {
+      ListingScan scan,
+      byte @Nullable [] after,
+      int groups,
+      Function<ListingScan, MatchCursor> read) {
     long skipped = after == null ? skip : 0;
     boolean skipsKeys = skipped > 0 && !isFiltered && !isGrouped;
-    Hits hits = hits(skipsKeys ? ListingPlan.skip(walk, skipped) : walk, after, groups, read);
-    for (long left = skipsKeys ? 0 : skipped; left > 0 && next(hits, walk.time()) != null; left--) {
-      walk.time().checkAtEntry();
+    MatchCursor matches =
+        matches(skipsKeys ? CountPlan.skip(scan, skipped) : scan, after, groups, read);
+    for (long left = skipsKeys ? 0 : skipped;
+        left > 0 && next(matches, scan.time()) != null;
+        left--) {
+      scan.time().checkAtEntry();
     }
-    return () -> next(hits, walk.time());
+    return () -> next(matches, scan.time());
   }
 
-  private Hits hits(
-      ListingWalk walk, byte @Nullable [] after, int groups, Function<ListingWalk, Hits> read) {
+  private MatchCursor matches(
+      ListingScan scan,
+      byte @Nullable [] after,
+      int groups,
+      Function<ListingScan, MatchCursor> read) {
     return isGrouped
-        ? GroupWalk.of(walk, beforeGroups, after, groups)
-        : read.apply(walk.behind(after));
+        ? GroupBy.of(scan, beforeGroups, after, groups)
+        : read.apply(scan.behind(after));
   }
 
-  private @Nullable Item<T> next(Hits hits, ListingTime time) {
-    for (Hits.Hit hit = hits.next(); hit != null; hit = hits.next()) {
-      Supplier<T> value = select.apply(hit);
+  private @Nullable Item<T> next(MatchCursor matches, ReadDeadline time) {
+    for (Match match = matches.next(); match != null; match = matches.next()) {
+      Supplier<T> value = select.apply(match);
       if (value != null) {
-        return new Item<>(hit, value);
+        return new Item<>(match, value);
       }
       time.checkAtEntry();
     }
     return null;
   }
 
-  private static <E> Spliterator<E> split(Supplier<@Nullable E> items, ListingTime time) {
+  private static <E> Spliterator<E> split(Supplier<@Nullable E> items, ReadDeadline time) {
     return new Spliterators.AbstractSpliterator<>(Long.MAX_VALUE, EntryPages.KIND) {
       @Override
       public boolean tryAdvance(Consumer<? super E> action) {
