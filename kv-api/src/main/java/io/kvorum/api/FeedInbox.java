@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.call.Blocking;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +44,7 @@ final class FeedInbox implements Flow.Subscriber<CommitEvent>, AutoCloseable {
       resumes = wasFull && !isFull();
     }
     if (resumes) {
-      subscription.join().request(1);
+      Blocking.join(subscription).request(1);
     }
   }
 
@@ -82,7 +83,7 @@ final class FeedInbox implements Flow.Subscriber<CommitEvent>, AutoCloseable {
     }
     signals.add(event);
     if (goesOn) {
-      subscription.join().request(1);
+      Blocking.join(subscription).request(1);
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.codec.Digest;
@@ -256,7 +257,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
           threads.reach(range(), commitTs);
         }
         try {
-          wait(Math.min(left, NUDGE_MILLIS));
+          long millis = Math.min(left, NUDGE_MILLIS);
+          Blocking.during(() -> wait(millis));
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new UnavailableException("interrupted while waiting for a mirror", e);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +74,7 @@ public final class Sequence {
   private long await(CompletableFuture<Long> first, int offset) {
     Counter own = first.isDone() ? counter : counter.withOneDeadline();
     try {
-      return first.get() + offset;
+      return Blocking.get(first) + offset;
     } catch (ExecutionException ofAnotherCall) {
       return own.addBesideBody(1);
     } catch (InterruptedException e) {

@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.ApplyLoop;
@@ -349,7 +350,7 @@ public final class KvStateMachine extends BaseStateMachine {
     RaftServer.Division known = division;
     if (known == null) {
       try {
-        known = getServer().join().getDivision(getGroupId());
+        known = Blocking.join(getServer()).getDivision(getGroupId());
       } catch (IOException e) {
         return null;
       }

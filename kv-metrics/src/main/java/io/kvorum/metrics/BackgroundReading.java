@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -57,7 +58,7 @@ final class BackgroundReading<T> {
 
   private @Nullable T await(FutureTask<T> task, long nanos) {
     try {
-      return task.get(nanos, TimeUnit.NANOSECONDS);
+      return Blocking.get(task, nanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       return previous;
     } catch (ExecutionException e) {

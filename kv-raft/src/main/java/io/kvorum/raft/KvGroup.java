@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -74,7 +75,7 @@ public final class KvGroup {
 
   /** Returns the members of the group and their status, by id. */
   public SortedMap<String, GroupMember> members() {
-    return servingReplica().membership().members().join();
+    return Blocking.join(servingReplica().membership().members());
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -43,7 +44,7 @@ final class ReadAhead implements BackupStorage.Reader {
           each, any -> CompletableFuture.supplyAsync(() -> get(each), threads));
     }
     try {
-      return (own == null ? get(file) : own.join())
+      return (own == null ? get(file) : Blocking.join(own))
           .orElseThrow(() -> new NoSuchFileException(file.toString()));
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException failure ? failure : e;

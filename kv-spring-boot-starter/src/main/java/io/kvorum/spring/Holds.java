@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
@@ -84,7 +85,7 @@ final class Holds<C> {
   /** Waits for a hold of the key, ignoring interrupts. */
   Hold enter(String key) {
     try {
-      return queue(key).join();
+      return Blocking.join(queue(key));
     } catch (CompletionException e) {
       throw closed();
     }
@@ -94,7 +95,7 @@ final class Holds<C> {
   @Nullable Hold enter(String key, long nanos) throws InterruptedException {
     CompletableFuture<Hold> turn = queue(key);
     try {
-      return turn.get(nanos, TimeUnit.NANOSECONDS);
+      return Blocking.get(turn, nanos, TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw closed();
     } catch (TimeoutException e) {

@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
@@ -369,7 +370,7 @@ public final class KvorumLockRegistry
 
     private HeldLock awaited(Duration wait) {
       try {
-        return lease.lockAsync(name, wait).join();
+        return Blocking.join(lease.lockAsync(name, wait));
       } catch (CompletionException e) {
         throw e.getCause() instanceof RuntimeException cause ? cause : e;
       }

@@ -11,6 +11,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.spring.SessionEvents.Kind;
 import java.time.Duration;
 import java.time.Instant;
@@ -270,11 +271,11 @@ final class SplitSessions {
     List<Due> due;
     do {
       due = queue.keys().to(end).page(null, CLEANED_AT_ONCE).items();
-      CompletableFuture.allOf(
+      Blocking.get(
+          CompletableFuture.allOf(
               due.stream()
                   .map(entry -> kv.transactAsync(tx -> cleanUp(tx, entry)))
-                  .toArray(CompletableFuture<?>[]::new))
-          .get();
+                  .toArray(CompletableFuture<?>[]::new)));
     } while (due.size() == CLEANED_AT_ONCE);
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.wire.Request;
@@ -171,7 +172,7 @@ public final class TestClock {
 
   private static void await(CompletableFuture<?> step, String what) {
     try {
-      step.get(PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+      Blocking.get(step, PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new UnavailableException("interrupted while waiting for " + what, e);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ final class Together {
           tasks.stream().map(task -> CompletableFuture.runAsync(task, threads)).toList();
       for (CompletableFuture<Void> end : ends) {
         try {
-          end.join();
+          Blocking.join(end);
         } catch (CompletionException e) {
           failures.add(e.getCause() instanceof RuntimeException cause ? cause : e);
         }

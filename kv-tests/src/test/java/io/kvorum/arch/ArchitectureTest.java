@@ -36,6 +36,7 @@ final class ArchitectureTest {
   @ArchTest static final ArchTests NODE = ArchTests.in(NodeRules.class);
   @ArchTest static final ArchTests WRAPPERS = ArchTests.in(WrapperRules.class);
   @ArchTest static final ArchTests RUNTIME = ArchTests.in(RuntimeRules.class);
+  @ArchTest static final ArchTests WAITS = ArchTests.in(WaitRules.class);
 
   static List<String> modules() {
     try {

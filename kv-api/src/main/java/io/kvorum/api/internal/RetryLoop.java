@@ -4,6 +4,7 @@ package io.kvorum.api.internal;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -89,7 +90,7 @@ public final class RetryLoop implements BackgroundTask {
           "join() was called from the task's own thread: a background task cannot wait for"
               + " itself to finish");
     }
-    thread.join();
+    Blocking.during(thread::join);
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LockBusyException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.ManagedFuture;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
 import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.api.internal.lock.LockKeys;
@@ -48,7 +49,7 @@ final class Claim extends Entry {
   private final LockRequest request;
   private final Executor answers;
   private final long begun = System.nanoTime();
-  private final CompletableFuture<HeldLock> result = new CompletableFuture<>();
+  private final CompletableFuture<HeldLock> result = new ManagedFuture<>();
 
   private @Nullable Future<?> alarm;
   private @Nullable HeldLock lock;

@@ -8,6 +8,7 @@ import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LockKeys;
@@ -227,7 +228,7 @@ public final class Lease implements AutoCloseable {
     AnnouncedKey entry = new AnnouncedKey(renewer, bytes, announced);
     renewer.add(entry, entry::start);
     try {
-      entry.written.join();
+      Blocking.join(entry.written);
       return entry;
     } catch (CompletionException e) {
       throw LeaseRenewer.cause(e);
@@ -267,11 +268,11 @@ public final class Lease implements AutoCloseable {
   private HeldLock take(LockRequest request) {
     CompletableFuture<HeldLock> claimed = claim(request, Runnable::run);
     try {
-      return claimed.get();
+      return Blocking.get(claimed);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       if (!claimed.cancel(true) && !claimed.isCompletedExceptionally()) {
-        return claimed.join(); // the claim completed at the same time
+        return Blocking.join(claimed); // the claim completed at the same time
       }
       throw new UnavailableException("interrupted while waiting for a lock", e);
     } catch (ExecutionException e) {

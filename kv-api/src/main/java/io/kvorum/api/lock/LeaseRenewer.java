@@ -12,6 +12,7 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
 import io.kvorum.api.internal.lock.LeaseStep;
@@ -197,7 +198,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
    */
   void runAndAwait(Runnable task, CompletableFuture<Void> end) {
     if (later(0, task) != null) {
-      end.join();
+      Blocking.join(end);
     }
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.testkit.chaos;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.call.Blocking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -85,7 +86,7 @@ final class Clients implements AutoCloseable {
 
   private static void await(Future<?> work) throws InterruptedException {
     try {
-      Object unused = work.get(END_SECONDS, TimeUnit.SECONDS);
+      Object unused = Blocking.get(work, END_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof Error error) {
         throw error;

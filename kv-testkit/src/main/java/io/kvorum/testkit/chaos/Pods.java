@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.chaos;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.testkit.process.Hosts;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.RelayedHosts;
@@ -79,8 +80,7 @@ final class Pods {
                         () -> cluster.process(id).terminate(grace),
                         task -> new Thread(task, "terminates " + id).start()))
             .toList();
-    if (ends.stream().map(CompletableFuture::join).toList().contains(false)
-        && grace.equals(GRACE)) {
+    if (ends.stream().map(Blocking::join).toList().contains(false) && grace.equals(GRACE)) {
       throw new AssertionError(
           "some of the replicas " + ids + " did not shut down within " + GRACE + " of SIGTERM");
     }

@@ -13,6 +13,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.time.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
@@ -43,7 +44,10 @@ final class ExpiryPromises {
     ReplicatedKv kv = replicas.get(replicas.size() - 1);
     byte[] value = bytes("v");
     check(replicas, prefix + "put", kv.put(bytes(prefix + "put"), value, SHORT));
-    check(replicas, prefix + "async", kv.putAsync(bytes(prefix + "async"), value, SHORT).join());
+    check(
+        replicas,
+        prefix + "async",
+        Blocking.join(kv.putAsync(bytes(prefix + "async"), value, SHORT)));
     check(
         replicas,
         prefix + "write",
@@ -90,7 +94,7 @@ final class ExpiryPromises {
     ReplicatedKv kv = replicas.get(0);
     KvMap<String, String> map = kv.map(prefix, Codec.utf8(), Codec.utf8());
     check(replicas, prefix + "put", map.put("put", "v", SHORT));
-    check(replicas, prefix + "async", map.putAsync("async", "v", SHORT).join());
+    check(replicas, prefix + "async", Blocking.join(map.putAsync("async", "v", SHORT)));
     equal(null, map.putIfAbsent("k", "v", SHORT), "nothing was there");
     equal(null, map.putIfAbsent("longer", "v", LONG), "nothing was there");
     equal("v", map.putIfAbsent("longer", "w", SHORT), "it is still there");

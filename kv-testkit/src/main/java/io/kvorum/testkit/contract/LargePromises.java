@@ -16,6 +16,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.time.Timestamps;
 import io.kvorum.testkit.GeneratedValue;
 import java.io.IOException;
@@ -120,7 +121,9 @@ final class LargePromises {
       }
       refused(LargeValueException.class, "get", () -> reader.get(bytes(prefix + "b")));
       refused(
-          LargeValueException.class, "getAsync", () -> reader.getAsync(bytes(prefix + "b")).join());
+          LargeValueException.class,
+          "getAsync",
+          () -> Blocking.join(reader.getAsync(bytes(prefix + "b"))));
       refused(
           LargeValueException.class,
           "get of a transaction",
@@ -236,9 +239,9 @@ final class LargePromises {
               if (runs[0]++ == 0) {
                 GeneratedValue value = new GeneratedValue(1, 2 * MIB);
                 Commit unused = // another thread writes: a body may write only by its transaction
-                    CompletableFuture.supplyAsync(
-                            () -> kv.putStream(bytes(prefix + "k"), value.stream()))
-                        .join();
+                    Blocking.join(
+                        CompletableFuture.supplyAsync(
+                            () -> kv.putStream(bytes(prefix + "k"), value.stream())));
               }
               transaction.put(bytes(prefix + "copy"), bytes("of " + large.size()));
               return found + large.size();

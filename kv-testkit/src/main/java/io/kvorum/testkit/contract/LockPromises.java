@@ -14,6 +14,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import java.time.Duration;
@@ -109,7 +110,7 @@ final class LockPromises {
       until("waiter " + i, () -> leftOver(replicas.get(0), prefix).size() == 2 + number);
     }
     first.close();
-    done.forEach(CompletableFuture::join);
+    done.forEach(Blocking::join);
     equal(List.of(0, 1, 2, 3, 4, 5), order, "in the order in which they came");
     equal(tokens.stream().sorted().toList(), tokens, "the tokens rise");
     leases.forEach(Lease::close);
@@ -132,14 +133,14 @@ final class LockPromises {
         Commit put = guarded.put(bytes(prefix + "a"), bytes("1"));
         equal("1", map.get("a"), "written under the lock, at " + put);
         equal("1", map.guardedBy(lock).putIfAbsent("a", "2"), "a map under the lock");
-        Commit unused = map.guardedBy(lock).putAsync("a", "3").join();
+        Commit unused = Blocking.join(map.guardedBy(lock).putAsync("a", "3"));
         lock.close();
         refused(LockLostException.class, "put", () -> guarded.put(bytes(prefix), bytes("4")));
         refused(LockLostException.class, "delete", () -> guarded.delete(bytes(prefix + "a")));
         refused(
             LockLostException.class,
             "async",
-            () -> guarded.putAsync(bytes(prefix + "a"), bytes("4")).join());
+            () -> Blocking.join(guarded.putAsync(bytes(prefix + "a"), bytes("4"))));
         refused(LockLostException.class, "map", () -> map.guardedBy(lock).put("a", "4"));
         refused(
             LockLostException.class,
@@ -228,10 +229,10 @@ final class LockPromises {
       for (var entry : kv.scan(KeyRange.prefix(bytes("kvorum.lock/seat/" + prefix)), 10)) {
         Commit unused = kv.delete(entry.key());
       }
-      equal(false, told.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS).join(), "still held");
+      equal(false, Blocking.join(told.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS)), "still held");
       CompletableFuture<Boolean> toldLater = new CompletableFuture<>();
       lock.onLost(() -> toldLater.complete(true));
-      equal(true, toldLater.join(), "told though it was lost before");
+      equal(true, Blocking.join(toldLater), "told though it was lost before");
       that(lease.tryLock(prefix) != null, "free");
     }
   }
@@ -247,8 +248,8 @@ final class LockPromises {
           other.lockAsync(prefix, WAIT).thenApply(next -> lock.isHeld());
       until("the queue", () -> leftOver(replicas.get(0), prefix).size() == 2);
       lease.close();
-      equal(false, heldTwice.join(), "still held when the next one has it");
-      equal(false, told.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS).join(), "told");
+      equal(false, Blocking.join(heldTwice), "still held when the next one has it");
+      equal(false, Blocking.join(told.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS)), "told");
     }
   }
 
@@ -264,7 +265,7 @@ final class LockPromises {
       refused(
           UnavailableException.class,
           "a call that waits",
-          () -> waiting.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS).join());
+          () -> Blocking.join(waiting.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS)));
       that(lock.isHeld(), "the lock of another lease stays");
       equal(1, leftOver(kv, prefix).size(), "the queue is empty");
     }
@@ -282,7 +283,7 @@ final class LockPromises {
       refused(
           UnavailableException.class,
           "a lock of another lease",
-          () -> taken.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS).join());
+          () -> Blocking.join(taken.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS)));
       that(lock.isHeld(), "the lock of another lease stays");
       until("a lock that nobody else has", free::isDone);
       until("it is free again", () -> other.tryLock(prefix + "free") != null);

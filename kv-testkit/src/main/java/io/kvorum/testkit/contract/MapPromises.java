@@ -13,6 +13,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.Blocking;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ final class MapPromises {
       equal(1L, map.get("one"), "a value");
       equal(null, map.get("two", ReadOptions.at(one.timestamp())), "before it was put");
       equal(null, map.get("none"), "no value");
-      equal(1L, map.getAsync("one").join(), "asynchronously");
+      equal(1L, Blocking.join(map.getAsync("one")), "asynchronously");
       equal(true, map.containsKey("one"), "a key that is there");
       equal(false, map.containsKey("none"), "a key that is not there");
       equal(
@@ -83,10 +84,11 @@ final class MapPromises {
       equal(5L, map.merge("k", 5L, Long::sum), "merged with nothing");
       equal(true, map.remove("k", 5L), "the expected value is removed");
       equal(null, map.get("k"), "at the end");
-      equal(null, map.putIfAbsentAsync("k", 1L).join(), "put asynchronously");
-      equal(true, map.replaceAsync("k", 1L, 2L).join(), "replaced asynchronously");
-      equal(4L, map.computeAsync("k", (key, value) -> 4L).join(), "computed asynchronously");
-      Commit unused = map.removeAsync("k").join();
+      equal(null, Blocking.join(map.putIfAbsentAsync("k", 1L)), "put asynchronously");
+      equal(true, Blocking.join(map.replaceAsync("k", 1L, 2L)), "replaced asynchronously");
+      equal(
+          4L, Blocking.join(map.computeAsync("k", (key, value) -> 4L)), "computed asynchronously");
+      Commit unused = Blocking.join(map.removeAsync("k"));
     }
   }
 
@@ -95,7 +97,7 @@ final class MapPromises {
     for (int i = 0; i < 30; i++) {
       steps.add(map(replicas.get(i % replicas.size()), prefix).mergeAsync("count", 1L, Long::sum));
     }
-    long highest = steps.stream().mapToLong(CompletableFuture::join).max().orElse(0);
+    long highest = steps.stream().mapToLong(Blocking::join).max().orElse(0);
     equal(30L, highest, "the highest step");
     equal(30L, map(replicas.get(0), prefix).get("count"), "the count");
   }

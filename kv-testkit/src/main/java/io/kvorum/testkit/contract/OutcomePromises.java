@@ -15,6 +15,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +67,7 @@ final class OutcomePromises {
     RequestOutcome first = replicas.get(0).outcomeOf(id);
     for (ReplicatedKv kv : replicas) {
       equal(first, kv.outcomeOf(id), "outcomeOf");
-      equal(first, kv.outcomeOfAsync(id).join(), "outcomeOfAsync");
+      equal(first, Blocking.join(kv.outcomeOfAsync(id)), "outcomeOfAsync");
       if (first instanceof RequestOutcome.Committed committed) {
         long ts = committed.commit().timestamp();
         equal("v", text(kv.get(bytes(key))), "a committed write");

@@ -14,6 +14,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.Blocking;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,7 @@ final class ReadPromises {
   private static void absent(List<ReplicatedKv> replicas, String prefix) {
     for (ReplicatedKv kv : replicas) {
       equal(null, text(kv.get(bytes(prefix + "none"))), "get");
-      equal(null, text(kv.getAsync(bytes(prefix + "none")).join()), "getAsync");
+      equal(null, text(Blocking.join(kv.getAsync(bytes(prefix + "none")))), "getAsync");
       equal(List.of(), texts(kv.scan(KeyRange.prefix(bytes(prefix)), 10)), "scan");
     }
   }

@@ -21,6 +21,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.time.Timestamps;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
@@ -73,7 +74,10 @@ final class UpdatePromises {
           events.take(1),
           "a watch sees a put");
     }
-    equal(List.of(3L), kv.updateAsync(Update.add(key, -2)).join().numbers(), "asynchronously");
+    equal(
+        List.of(3L),
+        Blocking.join(kv.updateAsync(Update.add(key, -2))).numbers(),
+        "asynchronously");
     equal(List.of(9L), kv.update(Update.max(key, 9)).numbers(), "a higher maximum");
     UpdateResult same = kv.update(Update.min(key, 10));
     equal(List.of(9L), same.numbers(), "a higher minimum");
@@ -101,7 +105,7 @@ final class UpdatePromises {
       unmet(null, kv.update(Update.compareAndSet(key, bytes(value), bytes("x"))));
       that(kv.update(Update.putIfAbsent(key, bytes(value))).isApplied(), "it was absent");
       unmet(value, kv.update(Update.putIfAbsent(key, bytes("x"))));
-      unmet(value, kv.updateAsync(Update.compareAndDelete(key, bytes("x"))).join());
+      unmet(value, Blocking.join(kv.updateAsync(Update.compareAndDelete(key, bytes("x")))));
       that(kv.update(Update.compareAndSet(key, bytes(value), bytes("x"))).isApplied(), "equal");
       Expect.value("x", replicas.get(0), prefix + "k");
       that(kv.update(Update.compareAndDelete(key, bytes("x"))).isApplied(), "deleted");
@@ -128,7 +132,7 @@ final class UpdatePromises {
     equal(List.of(1L, 2L), applied.numbers(), "in their order");
     that(applied.commit().isPresent(), "a commit");
     List<Mutation> delete = List.of(Mutation.delete(bytes(prefix + "a")));
-    equal(1, kv.writeAsync(delete, updates).join().unmetIndex(), "the second time");
+    equal(1, Blocking.join(kv.writeAsync(delete, updates)).unmetIndex(), "the second time");
     refused(
         InvalidArgumentException.class,
         "overflow",
@@ -262,7 +266,7 @@ final class UpdatePromises {
       Commit unused = kv.put(bytes(prefix + key), bytes("007"));
     }
     equal(true, map.replace("a", 7L, 8L), "replaced");
-    equal(true, map.replaceAsync("b", 7L, 9L).join(), "replaced asynchronously");
+    equal(true, Blocking.join(map.replaceAsync("b", 7L, 9L)), "replaced asynchronously");
     equal(true, map.remove("c", 7L), "removed");
     Commit nothing = map.putAll(Map.of());
     equal(8L, map.get("a", ReadOptions.at(nothing.timestamp())), "at the commit of no entries");

@@ -13,6 +13,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.time.Timestamps;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -179,7 +180,7 @@ final class WritePromises {
       var put = kv.putAsync(key, text);
       text[0] = 'X';
       key[key.length - 1] = 'X';
-      Commit unused = put.join();
+      Commit unused = Blocking.join(put);
       byte[] found = kv.get(bytes(prefix + "k"));
       equal("before", Expect.text(found), "the value at the time of the call");
       if (found != null) {
@@ -191,24 +192,25 @@ final class WritePromises {
 
   private static void async(List<ReplicatedKv> replicas, String prefix) {
     for (ReplicatedKv kv : replicas) {
-      Commit put = kv.putAsync(bytes(prefix + "a"), bytes("1")).join();
-      Commit write = kv.writeAsync(List.of(Mutation.put(bytes(prefix + "b"), bytes("2")))).join();
+      Commit put = Blocking.join(kv.putAsync(bytes(prefix + "a"), bytes("1")));
+      Commit write =
+          Blocking.join(kv.writeAsync(List.of(Mutation.put(bytes(prefix + "b"), bytes("2")))));
       that(write.timestamp() > put.timestamp(), "commits rise");
       for (ReplicatedKv reader : replicas) {
-        equal("1", Expect.text(reader.getAsync(bytes(prefix + "a")).join()), "get");
+        equal("1", Expect.text(Blocking.join(reader.getAsync(bytes(prefix + "a")))), "get");
         equal(
             List.of(prefix + "a=1", prefix + "b=2"),
-            texts(reader.scanAsync(KeyRange.prefix(bytes(prefix)), 10).join()),
+            texts(Blocking.join(reader.scanAsync(KeyRange.prefix(bytes(prefix)), 10))),
             "scan");
       }
-      Commit deleted = kv.deleteAsync(bytes(prefix + "a")).join();
-      Commit all = kv.deletePrefixAsync(bytes(prefix)).join();
+      Commit deleted = Blocking.join(kv.deleteAsync(bytes(prefix + "a")));
+      Commit all = Blocking.join(kv.deletePrefixAsync(bytes(prefix)));
       that(all.timestamp() > deleted.timestamp(), "commits rise");
       equal(List.of(), texts(kv.scan(KeyRange.prefix(bytes(prefix)), 10)), "all deleted");
       refused(
           InvalidArgumentException.class,
           "empty key",
-          () -> kv.putAsync(bytes(""), bytes("v")).join());
+          () -> Blocking.join(kv.putAsync(bytes(""), bytes("v"))));
     }
   }
 }

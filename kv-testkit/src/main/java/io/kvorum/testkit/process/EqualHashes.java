@@ -2,6 +2,7 @@
 package io.kvorum.testkit.process;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.ReplicaHash;
 import java.util.HashMap;
 import java.util.List;
@@ -58,7 +59,7 @@ final class EqualHashes {
 
   private static ReplicaHash join(CompletableFuture<ReplicaHash> hash) {
     try {
-      return hash.join();
+      return Blocking.join(hash);
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }

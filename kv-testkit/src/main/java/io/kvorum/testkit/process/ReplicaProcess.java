@@ -2,6 +2,7 @@
 package io.kvorum.testkit.process;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.ReplicaHash;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -242,7 +243,7 @@ public final class ReplicaProcess implements AutoCloseable {
   private String await(
       long number, CompletableFuture<String> answer, Duration timeout, String question) {
     try {
-      return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      return Blocking.get(answer, timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       throw new ReplicaProcessException(
           id + " did not answer " + question + " within " + timeout.toMillis() + " ms");

@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
  * {@code thenApply} does need one, so a method that builds on another call uses {@link #extend} or
  * {@link #extendWithCodec}.
  */
-public final class AsyncCall<T extends @Nullable Object> extends CompletableFuture<T> {
+public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T> {
 
   private final CompletableFuture<T> answer;
-  private final CompletableFuture<T> callbacks = new CompletableFuture<>();
+  private final CompletableFuture<T> callbacks = new ManagedFuture<>();
   private final Executor callbackThreads;
 
   /** Completes normally with the answer. */
@@ -152,7 +152,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
   @Override
   public T join() {
     while (!isPublished()) {
-      advance().join();
+      Blocking.join(advance());
     }
     return super.join();
   }
@@ -160,7 +160,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
   @Override
   public T get() throws InterruptedException, ExecutionException {
     while (!isPublished()) {
-      advance().get();
+      Blocking.get(advance());
     }
     return super.get();
   }
@@ -171,7 +171,7 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
     long nanos = Math.max(0, unit.toNanos(timeout));
     long begun = System.nanoTime();
     while (!isPublished()) {
-      advance().get(nanos - (System.nanoTime() - begun), TimeUnit.NANOSECONDS);
+      Blocking.get(advance(), nanos - (System.nanoTime() - begun), TimeUnit.NANOSECONDS);
     }
     return super.get();
   }
@@ -247,7 +247,15 @@ public final class AsyncCall<T extends @Nullable Object> extends CompletableFutu
 
   /* A dependent of a call that is done runs at once, in the thread that adds it. */
   private CompletableFuture<T> stage() {
-    return isPublished() ? answer : callbacks;
+    if (!isPublished()) {
+      return callbacks;
+    }
+    CompletableFuture<T> done = new ManagedFuture<>();
+    var unused =
+        answer.handle(
+            (value, error) ->
+                error == null ? done.complete(value) : done.completeExceptionally(error));
+    return done;
   }
 
   private static <U extends @Nullable Object> CompletionStage<U> stageOf(CompletionStage<U> other) {

@@ -8,6 +8,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
@@ -153,7 +154,7 @@ public final class BackupSource implements LogSource {
   private HeldCheckpoint checkpoint() {
     Lineage unusedLineage = lineage();
     try {
-      LogPosition unused = stateMachine.checkpoint(CHECKPOINT_TIMEOUT).join();
+      LogPosition unused = Blocking.join(stateMachine.checkpoint(CHECKPOINT_TIMEOUT));
     } catch (CompletionException e) {
       Throwable cause = CompletionCause.of(e);
       throw cause instanceof KvException known

@@ -26,6 +26,7 @@ import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LeaseLog;
@@ -250,7 +251,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   private record Written(CompletableFuture<Commit> outcome) {
     Commit commit() {
-      return outcome.join();
+      return Blocking.join(outcome);
     }
   }
 
@@ -340,7 +341,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   /** See {@code GroupClient.audit}; waits for it. */
   public void audit(AuditEvent event) {
-    router.group().audit(event).join();
+    Blocking.join(router.group().audit(event));
   }
 
   // ---- streams, transactions, outcomes -------------------------------------------------------

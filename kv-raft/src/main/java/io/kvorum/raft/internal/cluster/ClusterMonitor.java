@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
@@ -204,7 +205,7 @@ public final class ClusterMonitor implements AdditionalGroups {
   }
 
   ClusterView poll(PlacementCatalog catalog) {
-    return poll(catalog, POLL_MILLIS).join();
+    return Blocking.join(poll(catalog, POLL_MILLIS));
   }
 
   /** Polls for a call by hand, with more time for slow nodes. The future never fails. */

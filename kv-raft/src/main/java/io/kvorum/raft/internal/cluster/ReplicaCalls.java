@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster;
 
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
@@ -57,7 +58,7 @@ public final class ReplicaCalls {
 
   /* The group that a new replica with these members belongs to; empty if it may found one. */
   private Optional<ClusterView.Configuration> existing(String name, Set<String> members) {
-    ClusterView view = monitor.pollPatiently().join();
+    ClusterView view = Blocking.join(monitor.pollPatiently());
     // A group of one begins at once, and a node on an empty disk has no routes of its own yet.
     boolean asksForRoutes =
         members.size() == 1
@@ -99,7 +100,8 @@ public final class ReplicaCalls {
           checkMayStart(name);
           // A replica that was added while the group could not be reached does not ask to join.
           if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
-            List<ClusterView.Configuration> found = monitor.pollPatiently().join().named(name);
+            List<ClusterView.Configuration> found =
+                Blocking.join(monitor.pollPatiently()).named(name);
             if (!found.isEmpty() && !found.get(0).has(context.id())) {
               replicas.unload(name);
               return replicas.join(name, found.get(0).members());
@@ -153,7 +155,7 @@ public final class ReplicaCalls {
     if (sharding.knownGroups().containsAll(names)) {
       return;
     }
-    ClusterView view = monitor.pollPatiently().join();
+    ClusterView view = Blocking.join(monitor.pollPatiently());
     for (String name : names) {
       List<Set<String>> twins =
           view.named(name).stream().map(group -> group.members().keySet()).toList();

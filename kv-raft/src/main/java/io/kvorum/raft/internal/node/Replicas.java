@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicaOwner;
@@ -377,7 +378,7 @@ public final class Replicas {
       for (HostedReplica replica : additional.values()) {
         ends.add(beginToClose(replica));
       }
-      CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new)).join();
+      Blocking.join(CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new)));
     }
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -120,7 +121,7 @@ final class SeedDiscovery implements AutoCloseable {
       CompletableFuture<?> unused =
           visit.thenApply(ended -> histories.areMostOwn(seeds.size()) && firstRound.complete(null));
     }
-    CompletableFuture.allOf(visits).join(); // each is bounded
+    Blocking.join(CompletableFuture.allOf(visits)); // each is bounded
     if (before.isEmpty()) {
       histories.objection().ifPresent(why -> LOG.warn("{}: {}", context.id(), why));
     }

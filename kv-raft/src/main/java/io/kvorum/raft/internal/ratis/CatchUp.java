@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -131,7 +132,7 @@ final class CatchUp implements AutoCloseable {
     }
     InstallSnapshotReplyProto answer;
     try {
-      answer = current.end().join();
+      answer = Blocking.join(current.end());
     } catch (CompletionException e) {
       machine.checkpointer().doubt(); // a file may differ from its hash
       giveUp(String.valueOf(e.getCause()), e.getCause());

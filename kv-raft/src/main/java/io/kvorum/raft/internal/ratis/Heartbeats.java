@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Peers;
@@ -162,7 +163,7 @@ public final class Heartbeats implements AutoCloseable {
               .exceptionally(e -> ByteString.EMPTY));
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(nothing -> replies.stream().map(CompletableFuture::join).toList())
+        .thenApply(nothing -> replies.stream().map(Blocking::join).toList())
         .thenApply(PeerAnswer.Heartbeats::new);
   }
 

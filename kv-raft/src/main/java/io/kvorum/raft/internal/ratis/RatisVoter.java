@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.checkpoint.DiskFailure;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.RaftVoter.Vote;
@@ -125,7 +126,7 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
     }
     // The appenders must end before the log is cut. Not under the monitor, which they may wait for.
     CompletableFuture<?> appenders = election.exclusively(() -> becomeFollower(term));
-    var unused = appenders.join();
+    var unused = Blocking.join(appenders);
   }
 
   /* Returns the end of this replica's appenders, if the replica has led. */

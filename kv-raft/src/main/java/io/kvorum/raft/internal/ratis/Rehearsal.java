@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.rules.Replication;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -247,7 +248,7 @@ public final class Rehearsal implements RpcType {
 
     private <T> T await(CompletableFuture<T> step)
         throws InterruptedException, ExecutionException, TimeoutException {
-      return step.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+      return Blocking.get(step, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
     }
 
     private static void check(RaftClientReply reply) throws IOException {

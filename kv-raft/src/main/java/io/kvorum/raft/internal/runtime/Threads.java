@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
@@ -72,9 +73,9 @@ final class Threads {
     }
     boolean unused = Waiting.untilDone(end, YEAR_SECONDS, ticker);
     if (result.isDone()) {
-      return result.join();
+      return Blocking.join(result);
     }
-    Throwable thrown = failure.join();
+    Throwable thrown = Blocking.join(failure);
     thrown.setStackTrace(
         Stream.of(thrown.getStackTrace(), new Throwable().getStackTrace())
             .flatMap(Stream::of)
@@ -87,7 +88,7 @@ final class Threads {
 
   private static void awaitEndOrInterrupt(CompletableFuture<?> end) {
     try {
-      end.get(YEAR_SECONDS, TimeUnit.SECONDS);
+      Blocking.get(end, YEAR_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       if (isJvmExiting()) {

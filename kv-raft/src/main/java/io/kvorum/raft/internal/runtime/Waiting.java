@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.runtime;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.call.Blocking;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +32,7 @@ public final class Waiting {
       CompletableFuture<T> future,
       BiFunction<String, @Nullable Throwable, KvException> late) {
     try {
-      return future.get(deadline.remainingNanos() + GRACE_NANOS, TimeUnit.NANOSECONDS);
+      return Blocking.get(future, deadline.remainingNanos() + GRACE_NANOS, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw late.apply("the waiting thread was interrupted", e);
@@ -69,7 +70,7 @@ public final class Waiting {
     try {
       while (!future.isDone() && end - ticker.nanos() > 0) {
         try {
-          Object unused = future.get(end - ticker.nanos(), TimeUnit.NANOSECONDS);
+          Object unused = Blocking.get(future, end - ticker.nanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
           interrupted = true;
         } catch (ExecutionException | TimeoutException e) {

@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.client.OneRange;
 import io.kvorum.raft.internal.client.remote.CallEffect;
 import io.kvorum.raft.internal.client.remote.LeaderCache;
@@ -130,11 +131,11 @@ public final class AdminClient implements AutoCloseable {
    * @throws UnavailableException if none of the addresses answers in time
    */
   public SortedMap<String, GroupMember> members() {
-    return NodeStatuses.addTo(
+    return Blocking.join(
+        NodeStatuses.addTo(
             view().leaderOrContact().view().members(),
             member -> askStatus(member.address()),
-            scheduler)
-        .join();
+            scheduler));
   }
 
   private CompletableFuture<PeerAnswer> askStatus(String address) {
@@ -507,7 +508,7 @@ public final class AdminClient implements AutoCloseable {
     MembersReply contact() {
       Deadline search = scheduler.deadline(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
       while (true) {
-        Optional<MembersReply> reply = cache.askFirst().join();
+        Optional<MembersReply> reply = Blocking.join(cache.askFirst());
         if (reply.isPresent()) {
           return reply.get();
         }
@@ -526,7 +527,7 @@ public final class AdminClient implements AutoCloseable {
       MembersReply contact = contact();
       return contact.isOfLeader()
           ? contact
-          : cache.askLeader(contact.view()).join().orElse(contact);
+          : Blocking.join(cache.askLeader(contact.view())).orElse(contact);
     }
   }
 

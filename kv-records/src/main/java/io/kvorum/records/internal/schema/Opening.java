@@ -10,6 +10,7 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.DuplicateKeyException;
 import java.time.Duration;
@@ -96,7 +97,8 @@ public final class Opening<T> {
   public T await(Duration wait) {
     Preconditions.between(wait, Duration.ZERO, Duration.ofDays(1), "wait");
     try {
-      boolean unused = result != null || answered.await(wait.toNanos(), TimeUnit.NANOSECONDS);
+      boolean unused =
+          result != null || Blocking.on(() -> answered.await(wait.toNanos(), TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new UnavailableException("interrupted while waiting for " + subject + " to open", e);

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks.db;
 
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.internal.call.Blocking;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
@@ -68,7 +69,7 @@ public final class BoundedOpen {
     try {
       while (true) {
         try {
-          return opened.get(100, TimeUnit.MILLISECONDS);
+          return Blocking.get(opened, 100, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
           interrupted = true;
         } catch (TimeoutException e) {

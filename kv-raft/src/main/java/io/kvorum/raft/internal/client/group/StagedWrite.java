@@ -6,6 +6,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpgradeIncompleteException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -141,7 +142,7 @@ final class StagedWrite {
             reply -> {
               Outcome outcome = reply.outcomes().get(0);
               upload.complete(WriteResults.commit(reply.position(), outcome).timestamp());
-              return send(upload.join(), end); // the first commit has named it
+              return send(Blocking.join(upload), end); // the first commit has named it
             });
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.cluster.admin;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -76,16 +77,18 @@ public record AnyNode(List<String> given, Supplier<Collection<String>> others) {
                     });
         asked.put(address, response);
         CompletableFuture<Object> turn = CompletableFuture.anyOf(answered, response);
-        ticker.completeOnTimeout(turn, false, millis / 4, TimeUnit.MILLISECONDS).join();
+        Blocking.join(ticker.completeOnTimeout(turn, false, millis / 4, TimeUnit.MILLISECONDS));
       }
     }
-    CompletableFuture.anyOf(
-            answered, CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new)))
-        .join();
+    Blocking.join(
+        CompletableFuture.anyOf(
+            answered,
+            CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))));
     if (answered.isDone()) {
-      return Optional.of(answered.join());
+      return Optional.of(Blocking.join(answered));
     }
-    asked.forEach((address, response) -> reasons.put(address, address + why(response.join())));
+    asked.forEach(
+        (address, response) -> reasons.put(address, address + why(Blocking.join(response))));
     return Optional.empty();
   }
 

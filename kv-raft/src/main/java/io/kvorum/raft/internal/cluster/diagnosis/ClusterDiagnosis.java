@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.cluster.diagnosis;
 
 import io.kvorum.api.DiskError;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.cluster.ClusterView;
 import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -100,7 +101,7 @@ public final class ClusterDiagnosis {
     askOthers(view)
         .forEach(
             (node, asked) -> {
-              Response<PeerAnswer.Result> response = asked.join();
+              Response<PeerAnswer.Result> response = Blocking.join(asked);
               response
                   .answer()
                   .ifPresent(answer -> reports.put(node, answer.result().getFindings()));

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.blob;
 
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -61,7 +62,7 @@ public final class BlobBudget {
    */
   public Share take(Deadline deadline) {
     try {
-      if (free.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
+      if (Blocking.on(() -> free.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS))) {
         return new Share();
       }
     } catch (InterruptedException e) {

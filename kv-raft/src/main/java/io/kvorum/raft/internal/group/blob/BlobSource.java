@@ -5,6 +5,7 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -157,7 +158,8 @@ public final class BlobSource {
       try {
         long millis = Math.max(1, Math.min(shareMillis, ANSWER_MILLIS));
         Response<PeerAnswer.BlobIs> response =
-            peers.call(member, new PeerRequest.FetchBlob(blob), deadline.ticker(), millis).join();
+            Blocking.join(
+                peers.call(member, new PeerRequest.FetchBlob(blob), deadline.ticker(), millis));
         PeerAnswer.BlobIs found = response.answer().orElse(null);
         if (found == null) {
           failures.put(member, response.why());

@@ -5,6 +5,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.clock.GroupClock;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -267,7 +268,7 @@ public final class EligibilityCheck implements AutoCloseable {
                                     ? answers.put(peer, standing)
                                     : silent.put(peer, CompletionCause.of(error))))
             .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.allOf(asked).join();
+    Blocking.join(CompletableFuture.allOf(asked));
     clock.compare(); // a replica that leads must know the time, and it may lead from now on
     met.clear();
     met.putAll(answers);

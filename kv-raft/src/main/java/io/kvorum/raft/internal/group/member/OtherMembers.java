@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.member;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -73,15 +74,15 @@ final class OtherMembers implements Peers {
   boolean areAgreedBy(Set<String> some) {
     MemberLookup lookup = new MemberLookup(this, ticker, answerMillis);
     Map<String, Map<String, String>> reported = new ConcurrentHashMap<>();
-    CompletableFuture.allOf(
+    Blocking.join(
+        CompletableFuture.allOf(
             some.stream()
                 .map(
                     member ->
                         lookup
                             .ask(member)
                             .thenAccept(response -> reported.put(member, membersIn(response))))
-                .toArray(CompletableFuture<?>[]::new))
-        .join();
+                .toArray(CompletableFuture<?>[]::new)));
     long agree = reported.values().stream().filter(each -> each.keySet().equals(names())).count();
     if (agree >= Answers.enough(known.size() + 1)) {
       return true;

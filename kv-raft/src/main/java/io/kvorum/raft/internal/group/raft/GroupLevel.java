@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UpgradeIncompleteException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -264,7 +265,7 @@ public final class GroupLevel {
    */
   public void raise(int level, Deadline deadline) {
     while (!has(level)) {
-      SortedMap<String, Offer> old = askAll().join(); // bounded, and never fails
+      SortedMap<String, Offer> old = Blocking.join(askAll()); // bounded, and never fails
       old.values().removeIf(offer -> offer.known() >= level);
       if (old.isEmpty()) {
         CompletableFuture<?> sent = raise.apply(level).handle((reply, error) -> level);
@@ -363,7 +364,7 @@ public final class GroupLevel {
         .thenApply(
             nothing -> {
               SortedMap<String, Offer> reported = new TreeMap<>();
-              asked.forEach((peer, offer) -> reported.put(peer, offer.join()));
+              asked.forEach((peer, offer) -> reported.put(peer, Blocking.join(offer)));
               return reported;
             });
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.raft;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -135,7 +136,7 @@ public record MembersChange(
   private static Optional<String> await(CompletableFuture<Optional<String>> asked, long millis)
       throws InterruptedException {
     try {
-      return asked.get(millis, TimeUnit.MILLISECONDS);
+      return Blocking.get(asked, millis, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       Throwable cause = CompletionCause.of(e.getCause() == null ? e : e.getCause());
       if (cause instanceof InvalidArgumentException) {

@@ -5,6 +5,7 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
@@ -143,7 +144,8 @@ public final class Submitter {
     delayed.enter(heldBytes);
     CompletableFuture<ByteString> known =
         request.get().whenComplete((bytes, error) -> delayed.leave(heldBytes));
-    return new DelayedWrite(known.thenAccept(bytes -> {}), () -> write(known.join(), deadline));
+    return new DelayedWrite(
+        known.thenAccept(bytes -> {}), () -> write(Blocking.join(known), deadline));
   }
 
   /**

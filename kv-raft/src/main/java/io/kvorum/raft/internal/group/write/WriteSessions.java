@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.write;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
@@ -287,7 +288,7 @@ public final class WriteSessions {
             .map(session -> submit(new Request.CloseSession(session.id()), maxWait))
             .toArray(CompletableFuture<?>[]::new);
     try {
-      CompletableFuture.allOf(all).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
+      Blocking.get(CompletableFuture.allOf(all), maxWait.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -35,6 +36,7 @@ public record MemberLookup(Peers peers, Ticker ticker, long timeoutMillis) {
     List<CompletableFuture<Optional<PeerAnswer.Members>>> answers =
         nodes.stream().map(node -> find(group, node)).toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> answers.stream().flatMap(answer -> answer.join().stream()).toList());
+        .thenApply(
+            done -> answers.stream().flatMap(answer -> Blocking.join(answer).stream()).toList());
   }
 }

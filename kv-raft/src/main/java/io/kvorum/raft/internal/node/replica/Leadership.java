@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
@@ -132,12 +133,11 @@ public final class Leadership {
     }
     try {
       PeerAnswer unused =
-          scheduler
-              .orTimeout(
+          Blocking.join(
+              scheduler.orTimeout(
                   links.ask(peer, new PeerRequest.TermProbe(server.self())),
                   electionNanos(),
-                  TimeUnit.NANOSECONDS)
-              .join();
+                  TimeUnit.NANOSECONDS));
       return Optional.empty();
     } catch (CompletionException e) {
       String why = links.unreachable().getOrDefault(peer, "no answer");

@@ -5,6 +5,7 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
@@ -145,7 +146,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public SortedMap<String, GroupMember> members() {
-    return replica.membership().memberView().find().join();
+    return Blocking.join(replica.membership().memberView().find());
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
@@ -673,7 +674,9 @@ public final class Replica implements Watchdog.Part {
                   ? " could not be stopped"
                   : " did not stop within " + SERVER_SECONDS + " s")
               + "; its stores stay open and its directory locked until the process ends",
-          hasEnded ? end.<@Nullable Throwable>handle((nothing, error) -> error).join() : null);
+          hasEnded
+              ? Blocking.join(end.<@Nullable Throwable>handle((nothing, error) -> error))
+              : null);
     }
     opened.close();
   }
@@ -697,7 +700,8 @@ public final class Replica implements Watchdog.Part {
     if (lifecycle.failure().isPresent()) {
       return;
     }
-    Object unused = readSide.lease.close().join(); // bounded; else writes would wait for its end
+    Object unused =
+        Blocking.join(readSide.lease.close()); // bounded; else writes would wait for its end
     writeSide.endSessions(lifecycle);
     memberSide.handOver();
   }

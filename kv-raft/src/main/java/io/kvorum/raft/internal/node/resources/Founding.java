@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.DiskError;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -71,7 +72,7 @@ public final class Founding {
       return Optional.empty();
     }
     if (reading != null && reading.isDone()) {
-      last = reading.join();
+      last = Blocking.join(reading);
       reading = null;
     }
     if (reading == null && nextRead.hasPassed()) {
@@ -92,13 +93,12 @@ public final class Founding {
       throw new UnavailableException(refusal + OFF, null);
     } else if (backups != null) {
       Finding found =
-          scheduler
-              .completeOnTimeout(
+          Blocking.join(
+              scheduler.completeOnTimeout(
                   readAsync(backups),
                   unreadable("no answer"),
                   timeout.toMillis(),
-                  TimeUnit.MILLISECONDS)
-              .join();
+                  TimeUnit.MILLISECONDS));
       if (found.hasBackups()) {
         throw new UnavailableException(refusal + found.objection().orElseThrow(), null);
       }

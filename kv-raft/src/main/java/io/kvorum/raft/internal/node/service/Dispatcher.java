@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.service;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.member.Identities;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -152,7 +153,7 @@ public final class Dispatcher {
       }
     }
     return CompletableFuture.allOf(each.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> inOneMessage(each.stream().map(CompletableFuture::join).toList()));
+        .thenApply(done -> inOneMessage(each.stream().map(Blocking::join).toList()));
   }
 
   /* Outcomes may name long keys. The sender repeats a write whose outcome is left out. */

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
@@ -164,7 +165,7 @@ final class Formation {
     SortedMap<String, String> others = new TreeMap<>();
     for (Map.Entry<String, CompletableFuture<Responses>> asked : answers.entrySet()) {
       String address = asked.getKey();
-      Responses responses = asked.getValue().join();
+      Responses responses = Blocking.join(asked.getValue());
       PeerAnswer.Members members = responses.members().answer().orElse(null);
       Response<PeerAnswer.NodeStatus> nodeStatus = responses.nodeStatus();
       PeerAnswer.NodeStatus response = nodeStatus == null ? null : nodeStatus.answer().orElse(null);

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.member.PeerIncarnations;
 import io.kvorum.raft.internal.node.resources.DataDirectory;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
@@ -104,11 +105,11 @@ public final class LoneStart {
   }
 
   private List<String> await(long millis) {
-    return settings
-        .node()
-        .scheduler()
-        .completeOnTimeout(members.copy(), List.of(), millis, TimeUnit.MILLISECONDS)
-        .join();
+    return Blocking.join(
+        settings
+            .node()
+            .scheduler()
+            .completeOnTimeout(members.copy(), List.of(), millis, TimeUnit.MILLISECONDS));
   }
 
   private void called(String by, List<String> addresses) {

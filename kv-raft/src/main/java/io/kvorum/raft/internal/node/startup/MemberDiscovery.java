@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.startup;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
@@ -118,7 +119,8 @@ public final class MemberDiscovery {
   private static Response<PeerAnswer.Members> askMembers(
       GroupSettings settings, String address, long millis) {
     try (PeerLinks links = link(settings, address)) {
-      return new MemberLookup(links, settings.node().scheduler(), millis).ask(address).join();
+      return Blocking.join(
+          new MemberLookup(links, settings.node().scheduler(), millis).ask(address));
     }
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.runtime.Backoff;
@@ -236,7 +237,7 @@ public final class MemberNames {
   private static InetAddress[] await(
       CompletableFuture<InetAddress[]> found, long deadline, Ticker ticker) {
     try {
-      return found.get(Math.max(0, deadline - ticker.nanos()), TimeUnit.NANOSECONDS);
+      return Blocking.get(found, Math.max(0, deadline - ticker.nanos()), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the start itself sees to it
       return new InetAddress[0];

@@ -6,6 +6,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.PreparedLimit;
@@ -199,7 +200,7 @@ final class TwoPhaseCommit {
         .thenCompose(
             all -> {
               List<Refusal> refusals =
-                  answers.stream().flatMap(answer -> answer.join().stream()).toList();
+                  answers.stream().flatMap(answer -> Blocking.join(answer).stream()).toList();
               return refusals.isEmpty()
                   ? CompletableFuture.completedFuture(true)
                   : awaitLocks(refusals, retries)

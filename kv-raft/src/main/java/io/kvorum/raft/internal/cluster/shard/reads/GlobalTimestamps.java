@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster.shard.reads;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.TransactionId;
@@ -181,6 +182,6 @@ public final class GlobalTimestamps implements TimestampSource {
   private static <T extends @Nullable Object> CompletableFuture<List<T>> all(
       List<CompletableFuture<T>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+        .thenApply(done -> futures.stream().map(Blocking::join).toList());
   }
 }

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal.call;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The library's only way to wait for a future. A wait behaves the same in every thread.
+ *
+ * <p>In a thread of a {@link ForkJoinPool}, the waits of {@link CompletableFuture} do two things
+ * that a caller does not expect. They run other tasks of the pool on the caller's stack, inside its
+ * monitors and its transaction. And they throw {@link RejectedExecutionException} when the pool has
+ * no spare thread left, although the request goes on. These waits do neither. They still ask the
+ * pool for a spare thread, because the task that ends the wait may be queued there.
+ */
+public final class Blocking {
+
+  /** A wait for something other than a future, such as a queue, a latch or a monitor. */
+  @FunctionalInterface
+  public interface Wait<T extends @Nullable Object> {
+    T await() throws InterruptedException;
+  }
+
+  /** A {@link Wait} without a result. */
+  @FunctionalInterface
+  public interface Pause {
+    void await() throws InterruptedException;
+  }
+
+  private Blocking() {}
+
+  /** As {@link CompletableFuture#join}. */
+  public static <T extends @Nullable Object> T join(CompletableFuture<T> future) {
+    if (wouldRunOtherTasks(future)) {
+      awaitUninterruptibly(future);
+    }
+    return future.join();
+  }
+
+  /** As {@link CompletableFuture#get()}. */
+  public static <T extends @Nullable Object> T get(CompletableFuture<T> future)
+      throws InterruptedException, ExecutionException {
+    if (wouldRunOtherTasks(future)) {
+      await(future);
+    }
+    return future.get();
+  }
+
+  /** As {@link Future#get(long, TimeUnit)}. */
+  public static <T extends @Nullable Object> T get(Future<T> future, long time, TimeUnit unit)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    if (future instanceof CompletableFuture<T> pending && wouldRunOtherTasks(pending)) {
+      await(pending, time, unit);
+    }
+    return future.get(time, unit);
+  }
+
+  /** Runs the wait once. A pool gets a spare thread meanwhile, if it has one to give. */
+  public static <T extends @Nullable Object> T on(Wait<T> wait) throws InterruptedException {
+    if (!isInPool()) {
+      return wait.await();
+    }
+    Blocker<T> blocker = new Blocker<>(wait);
+    try {
+      ForkJoinPool.managedBlock(blocker);
+    } catch (RejectedExecutionException | InterruptedException | OutOfMemoryError e) {
+      if (blocker.hasBegun) {
+        throw e;
+      }
+      // The pool is at its limit, is stopping, or cannot start a thread.
+      return wait.await();
+    }
+    return blocker.result;
+  }
+
+  /** As {@link #on}. */
+  public static void during(Pause pause) throws InterruptedException {
+    on(
+        () -> {
+          pause.await();
+          return true;
+        });
+  }
+
+  static boolean isInPool() {
+    return Thread.currentThread() instanceof ForkJoinWorkerThread;
+  }
+
+  private static boolean wouldRunOtherTasks(CompletableFuture<?> future) {
+    return isInPool() && !(future instanceof ManagedFuture) && !future.isDone();
+  }
+
+  static void awaitUninterruptibly(CompletableFuture<?> future) {
+    boolean interrupted = false;
+    while (!future.isDone()) {
+      try {
+        await(future);
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  static void await(CompletableFuture<?> future) throws InterruptedException {
+    while (!future.isDone()) {
+      park(future, Long.MAX_VALUE);
+    }
+  }
+
+  static void await(CompletableFuture<?> future, long time, TimeUnit unit)
+      throws InterruptedException, TimeoutException {
+    park(future, unit.toNanos(time));
+    if (!future.isDone()) {
+      throw new TimeoutException();
+    }
+  }
+
+  /* anyOf removes its dependent from the future when the wait ends, so polling leaks nothing. */
+  private static void park(CompletableFuture<?> future, long nanos) throws InterruptedException {
+    CountDownLatch done = new CountDownLatch(1);
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    var unused =
+        CompletableFuture.anyOf(future, ended).whenComplete((value, error) -> done.countDown());
+    try {
+      on(() -> done.await(nanos, TimeUnit.NANOSECONDS));
+    } catch (InterruptedException e) {
+      if (!future.isDone()) {
+        throw e;
+      }
+      Thread.currentThread().interrupt(); // as in the JDK, a result wins over an interrupt
+    } finally {
+      ended.complete(true);
+    }
+  }
+
+  private static final class Blocker<T extends @Nullable Object>
+      implements ForkJoinPool.ManagedBlocker {
+
+    private final Wait<T> wait;
+    boolean hasBegun;
+
+    @SuppressWarnings("NullAway.Init") // read only after block() has returned
+    T result;
+
+    Blocker(Wait<T> wait) {
+      this.wait = wait;
+    }
+
+    @Override
+    public boolean block() throws InterruptedException {
+      hasBegun = true;
+      result = wait.await();
+      return true;
+    }
+
+    @Override
+    public boolean isReleasable() {
+      return false;
+    }
+  }
+}
