@@ -12,6 +12,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.ManagedFuture;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -64,8 +65,10 @@ final class WaitRules {
         .toList();
   }
 
+  /* The import does not know the hierarchy of the JDK's types, so their names decide. */
   private static boolean isFuture(JavaClass type) {
-    return type.getPackageName().matches("java[.]util[.]concurrent|io[.]kvorum.*")
-        && Future.class.isAssignableFrom(type.reflect()); // the import lacks the JDK's hierarchy
+    return Stream.of(Set.of(type), type.getAllRawSuperclasses(), type.getAllRawInterfaces())
+        .flatMap(Collection::stream)
+        .anyMatch(each -> each.getName().matches("java[.]util[.]concurrent[.].*(Future|Task).*"));
   }
 }
