@@ -11,7 +11,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.junit.ArchTest;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.call.ManagedFuture;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -58,11 +57,17 @@ final class WaitRules {
   private static List<String> waits(JavaClasses classes) {
     return classes.stream()
         .filter(type -> !type.isEquivalentTo(Blocking.class))
-        .filter(type -> !type.isAssignableTo(ManagedFuture.class)) // it calls super when it is done
         .flatMap(type -> type.getAccessesFromSelf().stream())
         .filter(access -> WAITS.contains(access.getName()) && isFuture(access.getTargetOwner()))
+        .filter(access -> !isOverride(access))
         .map(JavaAccess::getDescription)
         .toList();
+  }
+
+  /* A future of our own implements a wait with that of its superclass. */
+  private static boolean isOverride(JavaAccess<?> access) {
+    JavaClass own = access.getOriginOwner();
+    return isFuture(own) && own.isAssignableTo(access.getTargetOwner().getName());
   }
 
   /* The import does not know the hierarchy of the JDK's types, so their names decide. */
