@@ -30,10 +30,12 @@ import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
 import io.kvorum.records.internal.table.Backfill;
 import io.kvorum.records.internal.table.IndexBuilder;
+import io.kvorum.records.internal.table.IndexLookup;
 import io.kvorum.records.internal.table.KeptRows;
 import io.kvorum.records.internal.table.PrimaryKey;
 import io.kvorum.records.internal.table.RenameCorrection;
 import io.kvorum.records.internal.table.RowStore;
+import io.kvorum.records.internal.table.RowWrite;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -140,7 +142,7 @@ public final class Table<K, R extends Record> {
   public Table<K, R> in(Transaction transaction) {
     TransactionMap<K, R> unused = opened().rows.in(transaction);
     if (opening.isRecent()) {
-      opened().store.requireCurrentSchema(transaction);
+      opened().store.schema.requireCurrent(transaction);
     }
     return new Table<>(opening, transaction);
   }
@@ -202,7 +204,8 @@ public final class Table<K, R extends Record> {
     return bound(
         opened()
             .rows
-            .entriesBy(opened().store.lookup(declared(index), opened().codec, transaction)));
+            .entriesBy(
+                IndexLookup.of(opened().store, declared(index), opened().codec, transaction)));
   }
 
   /**
@@ -412,11 +415,11 @@ public final class Table<K, R extends Record> {
           for (int i = 0; i < encoded.size(); i++) {
             if (i == fetched) {
               int end = Math.min(i + window, encoded.size());
-              fetched += opened().store.prefetchWrites(tx, encoded.subList(i, end));
+              fetched += opened().store.prefetch.writes(tx, encoded.subList(i, end));
               window = Math.min(PREFETCHED_ROWS, 4 * (fetched - i)); // few, if the rows are large
             }
             RowStore.Encoded row = encoded.get(i);
-            RowStore.Row stored = opened().store.read(tx, row.primaryKey());
+            RowWrite stored = opened().store.read(tx, row.primaryKey());
             if (stored.exists() && !mayReplace) {
               throw new DuplicateKeyException(
                   opened().store.name, opened().keys.show(row.primaryKey()));
@@ -429,12 +432,12 @@ public final class Table<K, R extends Record> {
 
   private TransactionMap<K, R> reading(Transaction tx, Collection<? extends K> wanted) {
     if (Preconditions.notNull(wanted, "keys").size() <= PREFETCHED_ROWS) {
-      opened().store.prefetchRows(tx, () -> wanted.stream().map(opened().keys::encode));
+      opened().store.prefetch.rows(tx, () -> wanted.stream().map(opened().keys::encode));
     }
     return opened().rows.in(tx);
   }
 
-  private boolean ifPresent(K key, Consumer<RowStore.Row> action) {
+  private boolean ifPresent(K key, Consumer<RowWrite> action) {
     byte[] primaryKey = opened().keys.encode(key);
     return transact(tx -> opened().store.ifPresent(tx, primaryKey, action));
   }

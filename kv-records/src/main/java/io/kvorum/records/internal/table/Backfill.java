@@ -108,7 +108,7 @@ public final class Backfill<R extends Record> {
   /** Refuses a table that is closed or deleted. */
   private @Nullable BackfillState stateIn(Transaction tx) {
     List<KeyValue> unused = tx.getAll(List.of(stateKey, table.schemaKey)); // in one request
-    table.schema(tx.get(table.schemaKey));
+    table.schema.read(tx);
     byte[] stored = tx.get(stateKey);
     return stored == null ? null : BackfillState.parse(stateKey, stored);
   }
@@ -168,7 +168,7 @@ public final class Backfill<R extends Record> {
       return new Outcome(state, 0); // another runner has made this step
     }
     List<byte[]> all = listed.keys();
-    table.prefetchRows(tx, () -> all.stream().limit(step.maxItems()).map(table::primaryKey));
+    table.prefetch.rows(tx, () -> all.stream().limit(step.maxItems()).map(table::primaryKey));
     int done = 0;
     long rows = 0;
     for (; done < all.size() && step.admit(); done++) {

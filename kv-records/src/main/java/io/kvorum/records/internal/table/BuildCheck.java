@@ -88,7 +88,7 @@ final class BuildCheck {
 
   /* A build whose progress is not written for a minute is reported as stopped. */
   private boolean isBuilding(Transaction tx, boolean isHeartbeatDue) {
-    schema = table.schema(tx.get(table.schemaKey));
+    schema = table.schema.read(tx);
     byte[] progress = isHeartbeatDue ? tx.get(index.progressKey()) : null;
     if (progress != null) {
       tx.put(index.progressKey(), progress);
@@ -100,9 +100,7 @@ final class BuildCheck {
   private Set<Index.Entry> entriesOf(Schema schema, KeyValue row) {
     byte[] primaryKey = table.primaryKey(row.key());
     Set<Index.Entry> entries =
-        row.isLarge()
-            ? null
-            : RowStore.entriesOf(schema, index, primaryKey, row.value()).orElse(null);
+        row.isLarge() ? null : IndexEntries.of(schema, index, primaryKey, row.value()).orElse(null);
     if (entries != null) {
       entries =
           new ComputedFields(schema, index, codec)

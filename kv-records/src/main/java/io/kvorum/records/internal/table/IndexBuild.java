@@ -168,7 +168,7 @@ final class IndexBuild {
   }
 
   private Outcome step(Transaction tx, Step room, byte @Nullable [] expected, Listed listed) {
-    Schema schema = table.schema(tx.get(table.schemaKey));
+    Schema schema = table.schema.read(tx);
     Index current = schema.indexes.get(index.name());
     if (current == null || !current.id().equals(index.id())) {
       throw new SchemaException(
@@ -190,7 +190,7 @@ final class IndexBuild {
     }
     if (rest.isEmpty()) {
       tx.delete(index.progressKey());
-      table.changeSchema(tx, changed -> changed.indexes.put(index.name(), index.ready()));
+      table.schema.change(tx, changed -> changed.indexes.put(index.name(), index.ready()));
       return new Outcome(null, rest, step);
     }
     byte[] next = requireNonNull(rest.get(0).start());

@@ -76,10 +76,10 @@ public final class IndexBuilder {
 
   /* Since the open, the schema may have lost a field. An index on it would fail every write. */
   private Schema register(Transaction tx, DeclaredIndex declared) {
-    if (!table.schema(tx.get(table.schemaKey)).indexes.containsKey(declared.name())) {
-      Schema unused = table.schemaToWrite(tx);
+    if (!table.schema.read(tx).indexes.containsKey(declared.name())) {
+      Schema unused = table.schema.readToWrite(tx);
     }
-    return table.changeSchema(tx, declared::register);
+    return table.schema.change(tx, declared::register);
   }
 
   /** Drops an index if it exists and meets the condition. */
@@ -87,12 +87,12 @@ public final class IndexBuilder {
     boolean isDropped =
         kv.transact(
             tx -> {
-              Index index = table.schema(tx.get(table.schemaKey)).indexes.get(name);
+              Index index = table.schema.read(tx).indexes.get(name);
               if (index == null || !condition.test(index)) {
                 return false;
               }
               tx.delete(index.progressKey());
-              table.changeSchema(
+              table.schema.change(
                   tx,
                   schema -> {
                     schema.indexes.remove(name);
@@ -106,9 +106,9 @@ public final class IndexBuilder {
 
   /** Deletes the entries of dropped indexes, also those that a crashed process has left. */
   public void deleteDropped() {
-    for (String id : table.schema(kv.get(table.schemaKey)).dropped) {
+    for (String id : table.schema.parse(kv.get(table.schemaKey)).dropped) {
       deleteEntries(Index.prefix(table.name, id));
-      kv.transact(tx -> table.changeSchema(tx, schema -> schema.dropped.remove(id)));
+      kv.transact(tx -> table.schema.change(tx, schema -> schema.dropped.remove(id)));
     }
   }
 

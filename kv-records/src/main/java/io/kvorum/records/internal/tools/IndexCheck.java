@@ -18,6 +18,7 @@ import io.kvorum.records.internal.Fingerprints;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.table.IndexEntries;
 import io.kvorum.records.internal.table.RowStore;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -135,7 +136,7 @@ final class IndexCheck {
           byte[] primaryKey = store.primaryKey(row.key());
           for (Index index : schema.indexes.values()) {
             Set<Index.Entry> needed =
-                RowStore.entriesOf(schema, index, primaryKey, row.value()).orElse(null);
+                IndexEntries.of(schema, index, primaryKey, row.value()).orElse(null);
             if (needed == null || Index.excess(needed, primaryKey).isPresent()) {
               incomplete.add(index.name());
             } else if (repairs || index.isReady()) {
@@ -377,7 +378,7 @@ final class IndexCheck {
     }
 
     private boolean confirms(Schema current, Index index, Entry entry, byte[] primaryKey) {
-      return RowStore.confirms(
+      return IndexEntries.confirms(
           current, index, entry.key(), primaryKey, get(store.rowKey(primaryKey)));
     }
 

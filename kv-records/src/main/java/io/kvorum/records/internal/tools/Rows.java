@@ -24,7 +24,10 @@ import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.IndexedField;
 import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.schema.Shape;
+import io.kvorum.records.internal.table.IndexEntries;
+import io.kvorum.records.internal.table.IndexLookup;
 import io.kvorum.records.internal.table.RowStore;
+import io.kvorum.records.internal.table.RowWrite;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -206,7 +209,7 @@ public final class Rows {
     return store
         .own(
             store.rawRows.entriesBy(
-                store.lookup(index, (first, values) -> encode(index, first, values))),
+                IndexLookup.of(store, index, (first, values) -> encode(index, first, values))),
             Json::parse)
         .with(options)
         .map(entry -> row(new KeyValue(store.rowKey(entry.getKey()), entry.getValue())));
@@ -310,7 +313,8 @@ public final class Rows {
       Index index = requireNonNull(schema.indexes.get(value.index()));
       holders.add(
           row != null
-                  && RowStore.confirms(schema, index, value.bytes(), row.key(), row.entry.value())
+                  && IndexEntries.confirms(
+                      schema, index, value.bytes(), row.key(), row.entry.value())
               ? new Holder(row.key(), row.keyText())
               : null);
     }
@@ -330,7 +334,7 @@ public final class Rows {
     for (int i = 0; i < rows.size(); i++) {
       Map<String, ?> fields = rows.get(i);
       Map<String, Object> asNew = newRows.get(i);
-      RowStore.Row row = store.read(tx, primaryKeys.get(i));
+      RowWrite row = store.read(tx, primaryKeys.get(i));
       if (row.write(
           (shape, old) ->
               asNew != null && old == null && shape.equals(schema.row)
@@ -351,7 +355,7 @@ public final class Rows {
    */
   private Map<Integer, Map<String, Object>> prepare(
       Transaction tx, List<byte[]> primaryKeys, List<? extends Map<String, ?>> rows) {
-    store.prefetchRows(tx, primaryKeys::stream); // with the schema
+    store.prefetch.rows(tx, primaryKeys::stream); // with the schema
     List<byte[]> entries = new ArrayList<>();
     Set<KeyValue> givenUp = new HashSet<>();
     Map<Integer, Map<String, Object>> newRows = new HashMap<>();
@@ -389,7 +393,7 @@ public final class Rows {
 
   /** Deletes a row, even a damaged one. Returns false if there is none. */
   public boolean delete(Transaction tx, byte[] key) {
-    return store.ifPresent(tx, key, RowStore.Row::remove);
+    return store.ifPresent(tx, key, RowWrite::remove);
   }
 
   private List<KeyValue> read(List<byte[]> wanted) {
@@ -467,7 +471,7 @@ public final class Rows {
     private Stream<Index.Entry> entriesIn(Index index) {
       return entry.isLarge()
           ? Stream.empty()
-          : RowStore.entriesOf(schema, index, key(), entry.value()).orElse(Set.of()).stream();
+          : IndexEntries.of(schema, index, key(), entry.value()).orElse(Set.of()).stream();
     }
 
     /** The number of its entries in all indexes, or more. */

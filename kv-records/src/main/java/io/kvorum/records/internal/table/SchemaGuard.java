@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.table;
+
+
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.call.StaleSnapshotException;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.schema.Schema;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored schema, as one open table sees it. Caches the parsed schema, and refuses a call that
+ * the stored schema no longer allows. Thread-safe.
+ */
+public final class SchemaGuard {
+  private final ReplicatedKv kv;
+  private final String name;
+  private final byte[] schemaKey;
+  private final Predicate<List<String>> declares;
+
+  /** The schema that the table was opened with. Writes need all its fields and indexes. */
+  private final Schema opened;
+
+  /** The last schema that was found to have them. */
+  private volatile Schema lastWritable;
+
+  /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
+  private volatile Schema lastSeen;
+
+  /**
+   * @param declares whether the writer's record has the field at a path
+   */
+  SchemaGuard(ReplicatedKv kv, Schema schema, Predicate<List<String>> declares) {
+    this.kv = kv;
+    this.declares = declares;
+    name = schema.name;
+    schemaKey = Schema.key(name);
+    opened = schema.resumed();
+    lastWritable = opened;
+    lastSeen = schema;
+  }
+
+  /** A guard that treats the last schema seen as the one that the table was opened with. */
+  SchemaGuard reopened() {
+    return new SchemaGuard(kv, lastSeen, declares);
+  }
+
+  /** The schema that some call has read last. It may be outdated. */
+  Schema lastSeen() {
+    return lastSeen;
+  }
+
+  /** The schema that a transaction sees. The caller must not change it. */
+  Schema read(Transaction tx) {
+    return parse(tx.get(schemaKey));
+  }
+
+  /** The schema with these bytes. The caller must not change it. */
+  Schema parse(byte @Nullable [] stored) {
+    Schema schema = lastSeen;
+    if (!schema.wasReadFrom(stored)) {
+      schema = schema.reread(stored);
+      lastSeen = schema;
+    }
+    return schema.checkOpen();
+  }
+
+  /** Makes a transaction run again if its snapshot may lack the table or its new indexes. */
+  public void requireCurrent(Transaction tx) {
+    byte[] seen = tx.get(schemaKey);
+    if (!opened.wasReadFrom(seen)
+        && !Arrays.equals(seen, kv.get(schemaKey, ReadOptions.linearizable()))) {
+      throw StaleSnapshotException.failure(
+          "the transaction must be retried, because it began before table \""
+              + name
+              + "\" was opened");
+    }
+  }
+
+  /** As {@link #read}, but refuses a schema that was put back to before the table was opened. */
+  Schema readToWrite(Transaction tx) {
+    Schema schema = read(tx);
+    if (schema.equals(lastWritable)) {
+      return schema;
+    }
+    if (schema.lostSince(opened, declares).isEmpty()) {
+      lastWritable = schema;
+      return schema;
+    } else if (RenameCorrection.isAbandoned(tx, schema)) {
+      change(tx, Schema::resume);
+      return readToWrite(tx);
+    }
+    // If the transaction has merely begun before the open, it will conflict and run again.
+    Schema newest = parse(kv.get(schemaKey, ReadOptions.linearizable()));
+    Optional<String> lost = newest.lostSince(opened, declares);
+    if (lost.isPresent() && isLostByRename(newest)) {
+      throw new SchemaException(
+          name,
+          "cannot write: another version declares "
+              + lost.get()
+              + " as the new name of an older field. Writes go on if the rows refute that;"
+              + " otherwise restart this instance, or open the table again");
+    } else if (lost.isPresent()) {
+      throw new SchemaException(
+          name,
+          "cannot write: the schema was reverted to an older version without "
+              + lost.get()
+              + ", which this instance needs; restart this instance, or open the table again");
+    }
+    return newest;
+  }
+
+  private boolean isLostByRename(Schema schema) {
+    return schema.lostSince(opened, path -> false).isEmpty();
+  }
+
+  Schema change(Transaction tx, Consumer<Schema> change) {
+    Schema schema = lastSeen.reread(tx.get(schemaKey));
+    change.accept(schema);
+    schema.writeIfChanged(tx);
+    return schema;
+  }
+}
