@@ -20,7 +20,7 @@
  * - BackgroundWork: the threads on which all databases of the process flush and merge;
  * - Database, RecordIterator, View: the owners of native objects, counted by NativeHandles;
  *   StoreMemory: the memory budget; CacheTraffic, NativeHeap: keep the process within it; Scans:
- *   keeps long scans out of the block cache;
+ *   keeps long scans out of the block cache; RepeatedScans: lets some of them in;
  * - StoredRecords, ShadowDatabase: a look from outside that changes nothing.
  *
  * Invariants (D numbers are those of docs/design/durability.md):

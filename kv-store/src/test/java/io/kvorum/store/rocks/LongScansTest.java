@@ -172,6 +172,49 @@ final class LongScansTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"1000, false, 0", "1000, true, 0", "100, false, 0", "100, true, 0", "1000, false, 5"})
+  void aRepeatedScanEntersAFullCache(int pageSize, boolean reverse, int slide) {
+    fillCache();
+    long[] missed =
+        IntStream.range(0, 3)
+            .mapToLong(run -> reads.missedBlocks(() -> report(run * slide, pageSize, reverse)))
+            .toArray();
+    assertThat(missed[1]).as("the first run has left most of it out").isGreaterThan(missed[0] / 2);
+    assertThat(missed[2]).as("its new keys, and the one after its end").isLessThan(slide + 2);
+  }
+
+  @Test
+  void aRepeatedScanThatIsTooLongEvictsNothing() {
+    assertEvictsNothing(() -> IntStream.range(0, 3).forEach(run -> scan(false)));
+  }
+
+  @Test
+  void repeatedScansThatAreTooManyTogetherEvictNothing() {
+    assertEvictsNothing(
+        () -> {
+          scan(false);
+          for (int run = 0; run < 3 * 5; run++) {
+            int first = KEYS / 2 + run % 5 * 2_000;
+            assertThat(store.scanAt(KeyRange.from(key(first)), 1_500, ts)).hasSize(1_500);
+          }
+        });
+  }
+
+  private void fillCache() {
+    IntStream.range(KEYS / 2, KEYS).forEach(i -> store.getAt(key(i), ts));
+  }
+
+  /* Reads a ninth of the cache. */
+  private void report(int first, int pageSize, boolean reverse) {
+    KeyRange rest = KeyRange.of(key(first), key(first + 1_000));
+    for (int seen = 0; seen < 1_000; seen += pageSize) {
+      List<KeyValue> page =
+          reverse ? store.reverseScanAt(rest, pageSize, ts) : store.scanAt(rest, pageSize, ts);
+      rest = Ranges.after(rest, page.get(pageSize - 1).key(), reverse);
+    }
+  }
+
   private void assertEvictsNothing(Runnable scan) {
     assertThat(reads.missedBlocks(this::use)).isGreaterThanOrEqualTo(USED_KEYS);
     scan.run();

@@ -15,6 +15,7 @@ public final class BlockCache implements AutoCloseable {
   private final LRUCache cache;
   private final SharedMemtables memtables;
   private final Prefetcher prefetcher;
+  private final RepeatedScans repeatedScans;
   private final boolean isLean;
 
   private BlockCache(
@@ -22,11 +23,13 @@ public final class BlockCache implements AutoCloseable {
       LRUCache cache,
       SharedMemtables memtables,
       Prefetcher prefetcher,
+      RepeatedScans repeatedScans,
       boolean isLean) {
     this.memory = memory;
     this.cache = cache;
     this.memtables = memtables;
     this.prefetcher = prefetcher;
+    this.repeatedScans = repeatedScans;
     this.isLean = isLean;
   }
 
@@ -40,7 +43,12 @@ public final class BlockCache implements AutoCloseable {
     RocksLibrary.load();
     StoreMemory memory = StoreMemory.of(options);
     return new BlockCache(
-        memory, of(memory), new SharedMemtables(memory.memtables()), new Prefetcher(), false);
+        memory,
+        of(memory),
+        new SharedMemtables(memory.memtables()),
+        new Prefetcher(),
+        new RepeatedScans(memory),
+        false);
   }
 
   /**
@@ -48,7 +56,7 @@ public final class BlockCache implements AutoCloseable {
    * need. The result is not closed by itself.
    */
   public BlockCache lean() {
-    return new BlockCache(memory.lean(), cache, memtables, prefetcher, true);
+    return new BlockCache(memory.lean(), cache, memtables, prefetcher, repeatedScans, true);
   }
 
   StoreMemory memory() {
@@ -73,6 +81,10 @@ public final class BlockCache implements AutoCloseable {
   /** The threads that fill this cache ahead of lookups. */
   public Prefetcher prefetcher() {
     return prefetcher;
+  }
+
+  RepeatedScans repeatedScans() {
+    return repeatedScans;
   }
 
   boolean isLean() {

@@ -80,7 +80,11 @@ public final class Database implements RecordReader, AutoCloseable {
     this.natives = natives;
     this.db = db;
     this.traffic = new CacheTraffic(options.memory(), options::cacheUsage);
-    this.scans = new Scans(options.memory(), traffic);
+    this.scans =
+        new Scans(
+            options.memory(),
+            traffic,
+            cache == null ? new RepeatedScans(options.memory()) : cache.repeatedScans());
     this.reads = natives.own(new ReadOptions());
     this.flushedReads = natives.own(new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER));
     this.cachedReads = natives.own(new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER));
