@@ -569,7 +569,8 @@ public final class KvNode implements AutoCloseable {
      * empty directory and no member of an earlier cluster responds. A DNS name must resolve to at
      * least this many nodes. {@link #start} waits until the cluster is founded, so start the nodes
      * concurrently. The cluster accepts no writes until it can store the usual number of copies,
-     * and the start of a seed waits up to 30 s for that.
+     * and the start of a seed waits up to 30 s for that. Within that time it waits up to 5 s for
+     * the remaining seeds to vote, so that the cluster survives a failover.
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException(

@@ -48,11 +48,31 @@ class FoundingTest {
   }
 
   @Test
-  void noSeedStartsWithASingleVoter() {
+  void aClusterSurvivesAFailoverAsSoonAsItsSeedsHaveStarted() {
     Stream.of(0, 1, 2)
         .map(i -> begin(node(i)).thenApply(FoundingTest::voters))
         .toList()
-        .forEach(voters -> assertThat(voters.join()).isGreaterThanOrEqualTo(2));
+        .forEach(voters -> assertThat(voters.join()).isEqualTo(3));
+    KvNode leader = started.stream().filter(KvNode::isLeader).findAny().orElseThrow();
+    leader.kv().put(KEY, KEY);
+
+    leader.close();
+    started.remove(leader);
+
+    started.get(0).kv().delete(KEY);
+    assertThat(started.get(1).kv().get(KEY)).isNull();
+  }
+
+  /* The third seed takes part in the founding, and then cannot open its directory. */
+  @Test
+  void seedsStartAlthoughOneHasDiedAfterTheFounding() throws IOException {
+    List<CompletableFuture<KvNode>> two = List.of(begin(node(0)), begin(node(1)));
+    Path file = Files.createFile(folder.resolve("file"));
+    assertThatThrownBy(node(2).dataDir(file.resolve("kv-2"))::start)
+        .isInstanceOf(RuntimeException.class);
+
+    two.forEach(seed -> assertThat(voters(seed.join())).isEqualTo(2));
+    started.get(0).kv().put(KEY, KEY);
   }
 
   @Test

@@ -46,6 +46,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   private static final int PORT_ATTEMPTS = 5;
   private static final long CLOSE_SECONDS = 120;
   private static final long VOTERS_MILLIS = 30_000;
+  private static final long LAST_VOTERS_MILLIS = 5_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final BiFunction<NodeContext, Replicas, E> extend;
@@ -100,8 +101,18 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       Optional<String> obstacle = node().replicas().first().founding().obstacle();
       if (obstacle.isEmpty() || deadline.hasPassed()) {
         obstacle.ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
+        awaitLastVoters(deadline.atMost(LAST_VOTERS_MILLIS));
         return;
       }
+      scheduler.pause(POLL_NANOS, "while waiting for the cluster's voters to join");
+    }
+  }
+
+  /* Two voters take writes, but survive no failure. The wait is short, as a seed may have died. */
+  private void awaitLastVoters(Deadline deadline) {
+    while (node().lifecycle().failure().isEmpty()
+        && !node().replicas().first().founding().hasAllVoters()
+        && !deadline.hasPassed()) {
       scheduler.pause(POLL_NANOS, "while waiting for the cluster's voters to join");
     }
   }

@@ -25,6 +25,7 @@ public final class FoundingGate implements AutoCloseable {
   private final ReplicaState state;
   private final RaftGroup server;
   private final int wanted;
+  private final int planned;
   private final Worker worker;
   private volatile boolean isOpen;
 
@@ -33,6 +34,7 @@ public final class FoundingGate implements AutoCloseable {
     this.state = state;
     this.server = server;
     this.wanted = context.settings().minVoters(identity.founders());
+    this.planned = Math.min(context.settings().replicas(), identity.founders());
     this.isOpen = wanted == 1;
     this.worker = context.scheduler().worker("kvorum-" + context.id() + "-voters", this::watch);
   }
@@ -53,6 +55,11 @@ public final class FoundingGate implements AutoCloseable {
             "the new cluster accepts no writes until it has "
                 + wanted
                 + " voters; start all seeds, and see kv status");
+  }
+
+  /** Whether the cluster has all the voters that its seeds can give it, as this replica sees it. */
+  public boolean hasAllVoters() {
+    return planned <= 1 || (hasVoters(planned) && server.configuration().leaving().isEmpty());
   }
 
   /** Why a command must wait. Those that the cluster needs to get its voters pass. */
@@ -82,10 +89,7 @@ public final class FoundingGate implements AutoCloseable {
   private void watch() {
     try {
       while (!worker.isStopping() && state.lifecycle().failure().isEmpty()) {
-        RaftGroup.Configuration members = server.configuration();
-        if (members.voters().size() >= wanted
-            && members.index() >= 0
-            && members.index() <= server.commitIndex()) {
+        if (hasVoters(wanted)) {
           identity.endFounding();
           isOpen = true;
           return;
@@ -95,6 +99,13 @@ public final class FoundingGate implements AutoCloseable {
     } catch (RuntimeException | Error e) {
       state.events().broken(e);
     }
+  }
+
+  private boolean hasVoters(int count) {
+    RaftGroup.Configuration members = server.configuration();
+    return members.voters().size() >= count
+        && members.index() >= 0
+        && members.index() <= server.commitIndex();
   }
 
   @Override
