@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -193,6 +195,31 @@ final class HotKeyTest {
     assertThat(entries.size()).isLessThan(CALLERS * CALLS);
   }
 
+  @ParameterizedTest
+  @CsvSource({"false,scan", "true,brief"})
+  void aBodyThatCannotAssumeTheWritesBeforeItWaitsForThemAndWastesNoRun(
+      boolean sharded, String shared) {
+    String log = "a/shared/" + shared + "/";
+    AtomicInteger runs = new AtomicInteger();
+    List<Long> offsets =
+        race(
+            stores(sharded).subList(0, 1),
+            false,
+            tx -> {
+              runs.incrementAndGet();
+              long offset = increment(tx, bytes("a/offset/shared/" + shared));
+              if (shared.equals("scan")) {
+                assertThat(tx.reverseScan(KeyRange.prefix(bytes(log)), 1)).hasSizeLessThan(2);
+                tx.put(bytes(log + (1_000 + offset)), bytes(""));
+              } else {
+                tx.put(bytes(log), bytes(""), PATIENCE);
+              }
+              return offset;
+            });
+    assertThat(offsets).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+    assertThat(runs.get() / (double) offsets.size()).as("runs for each call").isLessThan(2.55);
+  }
+
   /* Also the runs that are dropped: a body may log what it sees, and what is thrown at it. */
   @ParameterizedTest
   @CsvSource({"false,a", "true,a", "true,b"})
@@ -304,6 +331,45 @@ final class HotKeyTest {
                     .isInstanceOf(WriteConflictException.class));
     assertThat(stores.get(0).get(key)).isEqualTo(Codec.int64().encode((long) commits));
     assertThat(lateRuns.get()).as("runs in the second half").isBetween(1, commits);
+  }
+
+  @Test
+  void shortCallsCommitWhileABatchKeepsABacklog() {
+    byte[] key = bytes("a/batch");
+    ReplicatedKv kv = cluster.awaitLeader().kv();
+    AtomicBoolean over = new AtomicBoolean();
+    AtomicInteger commits = new AtomicInteger();
+    Runnable worker =
+        () -> {
+          while (!over.get()) {
+            try {
+              long unused =
+                  kv.withTimeout(Duration.ofSeconds(10))
+                      .transact(
+                          tx -> {
+                            long next = increment(tx, key);
+                            LockSupport.parkNanos(over.get() ? 0 : 150_000_000);
+                            return next;
+                          });
+              commits.incrementAndGet();
+            } catch (WriteConflictException overload) {
+              // the batch may be refused
+            }
+          }
+        };
+    List<CompletableFuture<Void>> batch =
+        Stream.generate(() -> CompletableFuture.runAsync(worker, threads)).limit(40).toList();
+    try {
+      await().atMost(PATIENCE).until(() -> commits.get() >= 40);
+      for (int call = 0; call < 5; call++) {
+        long unused = kv.withTimeout(Duration.ofSeconds(2)).transact(tx -> increment(tx, key));
+        commits.incrementAndGet();
+      }
+    } finally {
+      over.set(true);
+    }
+    batch.forEach(CompletableFuture::join);
+    assertThat(kv.get(key)).isEqualTo(Codec.int64().encode((long) commits.get()));
   }
 
   @ParameterizedTest
@@ -461,6 +527,36 @@ final class HotKeyTest {
     }
     rival.join();
     assertThat(stores.get(0).get(key)).isEqualTo(Codec.int64().encode(rivals.get() + 1));
+  }
+
+  /* Its turn ends meanwhile, and all other callers pass it. */
+  @Test
+  void aBodyThatStallsOnPendingWritesCommitsOnceOnCurrentValues() {
+    byte[] key = bytes("a/stalled");
+    ReplicatedKv kv = stores(false).get(0);
+    AtomicLong stalledAt = new AtomicLong();
+    AtomicLong passedTo = new AtomicLong();
+    Map<Long, Commit> commits = new ConcurrentSkipListMap<>();
+    List<Long> results =
+        race(
+            List.of(kv),
+            false,
+            tx -> {
+              long next = increment(tx, key);
+              byte[] applied = kv.get(key, ReadOptions.atLeast(1));
+              if (isAhead(next - 1, applied) && stalledAt.compareAndSet(0, next)) {
+                LockSupport.parkNanos(Duration.ofSeconds(3).toNanos());
+                byte[] now = Objects.requireNonNull(kv.get(key, ReadOptions.atLeast(1)));
+                passedTo.set(Codec.int64().decode(now));
+              }
+              tx.onCommit(commit -> commits.put(next, commit));
+              return next;
+            });
+
+    assertThat(stalledAt.get()).isPositive().isLessThan(passedTo.get());
+    assertThat(results).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+    assertThat(commits.values().stream().map(Commit::timestamp)).hasSameSizeAs(results).isSorted();
+    assertThat(kv.get(key)).isEqualTo(Codec.int64().encode((long) results.size()));
   }
 
   @Test

@@ -11,13 +11,16 @@ import io.kvorum.raft.internal.group.write.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -48,8 +51,8 @@ final class CallTurns<S, V extends TransactionAttempt> {
   private byte @Nullable [] lastConflict;
 
   /* The parts of the last two runs whose bodies have returned. */
-  private Map<GroupWrites, OpenTransaction> latest = Map.of();
-  private Map<GroupWrites, OpenTransaction> previous = Map.of();
+  private Map<GroupWrites, Footprint> latest = Map.of();
+  private Map<GroupWrites, Footprint> previous = Map.of();
 
   /** A key that both of them write, and that others have changed between them. */
   private byte @Nullable [] sharedKey;
@@ -70,11 +73,13 @@ final class CallTurns<S, V extends TransactionAttempt> {
 
   /** The body of a run has returned, and the run has not ended yet. */
   void bodyReturned(V run) {
+    Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
     previous = latest;
-    latest = backend.parts(run);
+    latest = new LinkedHashMap<>();
+    parts.forEach((group, part) -> latest.put(group, part.footprint()));
     sharedKey = null;
-    for (Map.Entry<GroupWrites, OpenTransaction> part : previous.entrySet()) {
-      OpenTransaction now = latest.get(part.getKey());
+    for (Map.Entry<GroupWrites, Footprint> part : previous.entrySet()) {
+      OpenTransaction now = parts.get(part.getKey());
       for (byte[] key : part.getValue().writtenKeys()) {
         if (now != null
             && now.writtenKeys().contains(key)
@@ -135,8 +140,8 @@ final class CallTurns<S, V extends TransactionAttempt> {
    */
   private byte[] likelyCause(byte[] conflict) {
     List<byte[]> rewritten = new ArrayList<>();
-    for (Map.Entry<GroupWrites, OpenTransaction> part : latest.entrySet()) {
-      OpenTransaction run = part.getValue();
+    for (Map.Entry<GroupWrites, Footprint> part : latest.entrySet()) {
+      Footprint run = part.getValue();
       if (run.readKeys().contains(conflict) || part.getKey().turns().isContended(conflict)) {
         return conflict;
       }
@@ -163,7 +168,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
         || latest.values().stream().anyMatch(part -> part.readKeys().contains(key));
   }
 
-  private static boolean writes(Map<GroupWrites, OpenTransaction> run, byte[] key) {
+  private static boolean writes(Map<GroupWrites, Footprint> run, byte[] key) {
     return run.values().stream().anyMatch(part -> part.writtenKeys().contains(key));
   }
 
@@ -200,6 +205,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
    */
   CompletableFuture<@Nullable S> await(byte @Nullable [] key, V last) {
     Queued before = queued;
+    boolean wasOnPending = isOnPending();
     pending = null;
     if (key == null || isTooSlow) {
       leave();
@@ -213,7 +219,9 @@ final class CallTurns<S, V extends TransactionAttempt> {
     boolean isBlind =
         parts.size() > 1 && parts.values().stream().allMatch(part -> part.request().readsNothing());
     KeyWaitQueue.Place place =
-        group.turns().join(key, since, takesPending, deadline.remainingNanos());
+        group
+            .turns()
+            .join(key, since, canRunOn(wasOnPending || isBlind), deadline.remainingNanos());
     queued = new Queued(group, key, place);
     if (before != null) {
       before.place().leave(); // only now, so that this call is the next one
@@ -228,6 +236,19 @@ final class CallTurns<S, V extends TransactionAttempt> {
               pending = isBlind ? null : writes;
               return writes == null ? null : backend.at(key, writes.readTs());
             });
+  }
+
+  /*
+   * The next run is likely to touch the keys of the last, and is in vain if it cannot assume their
+   * pending writes. That guess is wrong for a run that has lost on pending writes: if its keys follow
+   * from a counter, the callers before it now write just these keys.
+   */
+  private Predicate<TurnWrites> canRunOn(boolean takesAny) {
+    if (!takesPending) {
+      return writes -> false;
+    }
+    Collection<Footprint> last = takesAny ? List.of() : latest.values();
+    return writes -> last.stream().allMatch(part -> part.assumedOf(writes) != null);
   }
 
   /* The next scan would meet the pending writes, and its run would be in vain. */

@@ -16,7 +16,6 @@ import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.api.internal.text.KeyText;
-import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.LargeCopy;
@@ -315,37 +314,26 @@ public final class OpenTransaction extends TransactionAttempt {
    * writes. Null if the run depends on pending writes in a way that no request can assume.
    */
   @Nullable TransactionRequest requestOnPending() {
-    // The log compares an assumed key by value only, but these reads have not seen that value.
-    if (hasExposedTimestamp || storeKeys.stream().anyMatch(pending::has)) {
+    List<Mutation> assumed = footprint().assumedOf(pending);
+    if (assumed == null) {
       return null;
     }
-    // The log would refuse these: it checks ranges, also merged ones, against the snapshot.
-    if (hasManyReads()
-        || Stream.concat(readRanges.keys().stream(), unfinishedScans.stream())
-            .anyMatch(range -> !pending.keysIn(range).isEmpty())) {
-      return null;
-    }
-    Set<byte[]> touched = new TreeSet<>(Arrays::compareUnsigned);
-    Stream.concat(readKeys.stream(), writes.keySet().stream())
-        .filter(pending::has)
-        .forEach(touched::add);
     TransactionRequest own = request();
     List<byte[]> read = new ArrayList<>(own.readKeys());
-    List<Mutation> assumed = new ArrayList<>();
-    for (byte[] key : touched) {
-      Mutation write = pending.assumable(key);
-      if (write == null) {
-        return null;
-      }
-      assumed.add(write);
-      if (!readKeys.contains(key)) {
-        read.add(key);
-      }
-    }
-    boolean fits =
-        assumed.size() <= AssumedWrites.MOST
-            && assumed.stream().mapToLong(TurnWrites::size).sum() <= TurnWrites.MAX_ASSUMED_BYTES;
-    return fits ? own.assuming(assumed, own.mutations(), read) : null;
+    assumed.stream().map(Mutation::key).filter(key -> !readKeys.contains(key)).forEach(read::add);
+    return own.assuming(assumed, own.mutations(), read);
+  }
+
+  /** For a body that has returned. Its scans through the store show in it after {@link #end}. */
+  Footprint footprint() {
+    return new Footprint(
+        readTs,
+        readKeys,
+        new TreeSet<>(writes.navigableKeySet()), // a view would keep the values
+        storeKeys,
+        readRanges,
+        unfinishedScans,
+        hasExposedTimestamp || hasManyReads()); // merged ranges may cover any pending write
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * ones. But callers that leave a backlog only defeat each other and the turn. There a caller stays
  * while the log answers the callers before it. Under overload the oldest caller is always near its
  * deadline. It is refused early enough that the next one has time for its commit, and gets no
- * unknown outcome.
+ * unknown outcome. A backlog of far more patient calls is longer than the whole time of a hasty
+ * caller, which could only be refused there, and so goes on out of turn.
  */
 
 /**
@@ -61,6 +63,9 @@ public final class KeyWaitQueue {
 
   /** A commit may take longer than the last: by one part in so many of a caller's time. */
   private static final int SLACK_SHARE = 10;
+
+  /** A caller is in no backlog of calls that have more than this many times its timeout. */
+  private static final int HASTY_FACTOR = 4;
 
   private static final Comparator<Place> OLDEST_FIRST =
       (a, b) ->
@@ -111,10 +116,10 @@ public final class KeyWaitQueue {
    * Queues a caller, who must {@link Place#leave} in the end.
    *
    * @param since when its call began, as System.nanoTime
-   * @param takesPending whether it can run on top of writes that are not committed yet
+   * @param canRunOn whether it can run on top of these pending writes; asked under a lock
    * @param remainingNanos until the deadline of its call
    */
-  public Place join(byte[] key, long since, boolean takesPending, long remainingNanos) {
+  public Place join(byte[] key, long since, Predicate<TurnWrites> canRunOn, long remainingNanos) {
     ByteString wanted = ByteString.copyFrom(key);
     Place place;
     boolean isFirst;
@@ -122,7 +127,7 @@ public final class KeyWaitQueue {
       Queue known = queues.get(wanted);
       isFirst = known == null;
       Queue queue = known == null ? new Queue(wanted, scheduler.nanos()) : known;
-      place = new Place(queue, since, takesPending, remainingNanos);
+      place = new Place(queue, since, canRunOn, remainingNanos);
       if (stopped) {
         place.reached.complete(null);
         return place;
@@ -183,7 +188,7 @@ public final class KeyWaitQueue {
     private final Queue queue;
     private final long since;
     private final long number = places++;
-    private final boolean takesPending;
+    private final Predicate<TurnWrites> canRunOn;
     private final long joined = scheduler.nanos();
     private final long timeNanos; // from then to its deadline
     private final CompletableFuture<@Nullable TurnWrites> reached = new CompletableFuture<>();
@@ -193,10 +198,10 @@ public final class KeyWaitQueue {
     private @Nullable Future<?> timeout;
     private boolean isInBacklog;
 
-    private Place(Queue queue, long since, boolean takesPending, long timeNanos) {
+    private Place(Queue queue, long since, Predicate<TurnWrites> canRunOn, long timeNanos) {
       this.queue = queue;
       this.since = since;
-      this.takesPending = takesPending;
+      this.canRunOn = canRunOn;
       this.timeNanos = timeNanos;
     }
 
@@ -237,7 +242,7 @@ public final class KeyWaitQueue {
         long now = scheduler.nanos();
         Place other =
             queue.places.first() == this ? queue.places.higher(this) : queue.places.first();
-        isInBacklog |= other != null && other.hasWaitedLong(now);
+        isInBacklog |= other != null && other.hasWaitedLong(now) && !isFarHastierThan(other);
         long waited = isInBacklog ? Math.min(now - joined, now - queue.advancedAt) : now - joined;
         long untilStepOut = timeNanos / 2 - waited;
         long wait = isInBacklog ? Math.min(untilStepOut, untilRefusal(now)) : untilStepOut;
@@ -258,7 +263,15 @@ public final class KeyWaitQueue {
 
     /* Less than half, so that the oldest caller of a backlog finds it true of the next one. */
     private boolean hasWaitedLong(long now) {
-      return now - since >= (joined - since) / 5 * 2 + timeNanos / 5 * 2;
+      return now - since >= timeoutNanos() / 5 * 2;
+    }
+
+    private boolean isFarHastierThan(Place other) {
+      return other.timeoutNanos() > HASTY_FACTOR * timeoutNanos();
+    }
+
+    private long timeoutNanos() {
+      return joined - since + timeNanos;
     }
 
     private long untilRefusal(long now) {
@@ -309,7 +322,7 @@ public final class KeyWaitQueue {
     }
 
     private void serve(@Nullable TurnWrites pending) {
-      Place place = next(pending != null);
+      Place place = next(pending);
       if (place != null) {
         long begun = scheduler.nanos();
         CompletableFuture<Void> unused = place.left.thenAccept(submitted -> goOn(submitted, begun));
@@ -321,7 +334,7 @@ public final class KeyWaitQueue {
       }
     }
 
-    private @Nullable Place next(boolean onPending) {
+    private @Nullable Place next(@Nullable TurnWrites pending) {
       synchronized (KeyWaitQueue.this) {
         if (served == 1) {
           openUntil = scheduler.nanos() + OPEN_NANOS;
@@ -331,7 +344,7 @@ public final class KeyWaitQueue {
           return null;
         }
         Place first = queue.places.first();
-        if (onPending && !first.takesPending) {
+        if (pending != null && !first.canRunOn.test(pending)) {
           return null;
         }
         served++;

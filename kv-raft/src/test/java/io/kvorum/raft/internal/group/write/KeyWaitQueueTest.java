@@ -28,10 +28,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three nodes, of which n1 leads. Time stands still for them unless a test gives them a timer. */
 @Timeout(60)
@@ -40,6 +43,7 @@ final class KeyWaitQueueTest {
   private static final byte[] KEY = {1};
   private static final long PATIENT = TimeUnit.HOURS.toNanos(1);
   private static final CompletableFuture<String> DONE = CompletableFuture.completedFuture("");
+  private static final Predicate<TurnWrites> ANY = writes -> true;
 
   private final ManualClock clock = new ManualClock();
   private final Scheduler running = clock.scheduler();
@@ -63,7 +67,7 @@ final class KeyWaitQueueTest {
   }
 
   private static KeyWaitQueue.Place join(KeyWaitQueue node, long since) {
-    return node.join(KEY, since, true, PATIENT);
+    return node.join(KEY, since, ANY, PATIENT);
   }
 
   @Test
@@ -105,7 +109,7 @@ final class KeyWaitQueueTest {
     KeyWaitQueue leader = node("n1");
     KeyWaitQueue.Place before = join(leader, 0);
     KeyWaitQueue.Place writer = join(leader, 1);
-    KeyWaitQueue.Place careful = leader.join(KEY, 2, false, PATIENT);
+    KeyWaitQueue.Place careful = leader.join(KEY, 2, writes -> false, PATIENT);
     before.leave(DONE, null);
     CompletableFuture<String> outcome = new CompletableFuture<>();
     writer.leave(outcome, TurnWrites.NONE);
@@ -190,7 +194,7 @@ final class KeyWaitQueueTest {
     KeyWaitQueue leader = node("n1", running);
     List<KeyWaitQueue.Place> places = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      places.add(leader.join(KEY, running.nanos(), true, TimeUnit.SECONDS.toNanos(10)));
+      places.add(leader.join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(10)));
     }
     int served = 0;
     for (; !places.get(served).reached().isCompletedExceptionally(); served++) {
@@ -218,7 +222,7 @@ final class KeyWaitQueueTest {
     }
     clock.advance(Duration.ofMillis(1));
     KeyWaitQueue.Place young =
-        node("n3", running).join(KEY, running.nanos(), true, TimeUnit.SECONDS.toNanos(1));
+        node("n3", running).join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(1));
     while (!young.reached().isDone()) {
       KeyWaitQueue.Place served =
           backlog.stream().filter(place -> place.reached().isDone()).findFirst().orElseThrow();
@@ -236,8 +240,8 @@ final class KeyWaitQueueTest {
     KeyWaitQueue.Place first = join(leader, running.nanos());
     assertThat(join(leader, running.nanos() - 1).reached()).isNotDone(); // and will never leave
     long time = TimeUnit.MILLISECONDS.toNanos(800);
-    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), true, time);
-    assertThat(leader.join(KEY, running.nanos(), true, time).reached()).isNotDone(); // a backlog
+    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), ANY, time);
+    assertThat(leader.join(KEY, running.nanos(), ANY, time).reached()).isNotDone(); // a backlog
     clock.advance(Duration.ofMillis(100));
     first.leave(DONE, null);
     clock.advance(Duration.ofMillis(399));
@@ -253,7 +257,7 @@ final class KeyWaitQueueTest {
     for (int i = 0; i < 8; i++) {
       slow.add(join(leader, running.nanos()));
     }
-    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), true, TimeUnit.SECONDS.toNanos(1));
+    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(1));
     for (KeyWaitQueue.Place served : slow.subList(0, 2)) {
       clock.advance(Duration.ofMillis(200));
       served.leave(DONE, null);
@@ -261,6 +265,47 @@ final class KeyWaitQueueTest {
     assertThat(hasty.reached()).isNotDone();
     clock.advance(Duration.ofMillis(100));
     assertThat(hasty.reached()).isCompletedWithValue(null);
+  }
+
+  /* Calls of ten seconds have waited for six, and one of them commits every 200 ms. */
+  @ParameterizedTest
+  @CsvSource({"2000, true", "2499, true", "2500, false", "3000, false"})
+  void onlyFarHastierCallersLeaveABacklog(long millis, boolean stepOut) {
+    KeyWaitQueue leader = node("n1", running);
+    List<KeyWaitQueue.Place> batch = new ArrayList<>();
+    for (int i = 0; i < 60; i++) {
+      batch.add(leader.join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(10)));
+    }
+    batch.subList(0, 30).forEach(this::commitSlowly);
+    List<KeyWaitQueue.Place> hasty = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      hasty.add(leader.join(KEY, running.nanos(), ANY, TimeUnit.MILLISECONDS.toNanos(millis)));
+    }
+    batch.subList(30, 43).forEach(this::commitSlowly);
+
+    assertThat(hasty)
+        .allMatch(place -> place.reached().isDone())
+        .allMatch(place -> place.reached().isCompletedExceptionally() != stepOut);
+    assertThat(batch.get(44).reached()).as("the batch stays").isNotDone();
+  }
+
+  @Test
+  void hastyCallersAmongThemselvesStayInABacklogThatAPatientOneHasJoined() {
+    KeyWaitQueue leader = node("n1", running);
+    List<KeyWaitQueue.Place> places = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      long time = i % 4 == 0 ? PATIENT : TimeUnit.SECONDS.toNanos(2);
+      places.add(leader.join(KEY, running.nanos(), ANY, time));
+    }
+    places.subList(0, 7).forEach(this::commitSlowly);
+
+    assertThat(places.subList(8, 20)).noneMatch(place -> place.reached().isDone());
+  }
+
+  private void commitSlowly(KeyWaitQueue.Place served) {
+    assertThat(served.reached()).isCompletedWithValue(null);
+    clock.advance(Duration.ofMillis(200));
+    served.leave(DONE, null);
   }
 
   @Test
@@ -271,7 +316,7 @@ final class KeyWaitQueueTest {
     clock.advance(Duration.ofMillis(900));
     slow.leave(DONE, null);
     KeyWaitQueue.Place hasty =
-        leader.join(KEY, running.nanos(), true, TimeUnit.MILLISECONDS.toNanos(100));
+        leader.join(KEY, running.nanos(), ANY, TimeUnit.MILLISECONDS.toNanos(100));
     clock.advance(Duration.ofMillis(49));
     next.leave(DONE, null);
     assertThat(hasty.reached()).isCompletedWithValue(null);
