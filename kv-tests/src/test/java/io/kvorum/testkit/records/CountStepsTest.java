@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Counts that take several steps, here of two keys each. */
 @Tag("slow")
+@Tag("gate")
 class CountStepsTest {
   record Post(int id, int author) {}
 

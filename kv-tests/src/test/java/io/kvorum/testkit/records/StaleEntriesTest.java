@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /** Counts of a table whose rows were changed from outside. */
 @Tag("slow")
+@Tag("gate")
 class StaleEntriesTest {
   record Offer(String id, String shop, String code) {}
 

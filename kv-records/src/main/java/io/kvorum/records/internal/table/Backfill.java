@@ -7,18 +7,15 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
-import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
-import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.schema.RowCodec;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +34,7 @@ public final class Backfill<R extends Record> {
   private static final int STEP_ROWS = 500;
   private static final int STEP_BYTES = 1 << 20;
 
-  // Beyond these bounds, a step takes expiring rows like any others.
-  private static final int MAX_POSTPONED_ROWS = 100_000;
+  /** Bounds the stored progress. Beyond it, a step takes expiring rows like any others. */
   private static final int MAX_POSTPONED_RANGES = 16;
 
   /**
@@ -57,6 +53,7 @@ public final class Backfill<R extends Record> {
   private final BiConsumer<Transaction, ? super R> action;
   private final String subject;
   private final byte[] stateKey;
+  private final RowScan scan;
   private final StepLoop loop;
 
   public Backfill(
@@ -71,6 +68,7 @@ public final class Backfill<R extends Record> {
     this.action = action;
     subject = "backfill \"" + name + "\" of table \"" + table.name + "\"";
     stateKey = Description.backfillKey(table.name, name);
+    scan = new RowScan(table);
     loop = new StepLoop(table.kv, subject, STEP_ROWS, STEP_BYTES).resumable();
   }
 
@@ -88,12 +86,8 @@ public final class Backfill<R extends Record> {
   }
 
   private BackfillState begin() {
-    List<KeyValue> last =
-        loop.read(() -> table.kv.reverseScan(KeyRange.prefix(table.rowPrefix), 1));
-    List<KeyRange> rest =
-        last.stream()
-            .map(row -> KeyRange.of(table.rowPrefix, KeyRange.only(row.key()).end()))
-            .toList();
+    KeyRange present = loop.read(scan::presentRows);
+    List<KeyRange> rest = present.isEmpty() ? List.of() : List.of(present);
     return loop.commit(
         (tx, step) -> {
           BackfillState state = stateIn(tx);
@@ -114,36 +108,11 @@ public final class Backfill<R extends Record> {
   }
 
   private Listed list(BackfillState state) {
-    byte[] lasting = state.rest().size() > MAX_POSTPONED_RANGES ? null : behindExpiring(state);
+    boolean mayPostpone = state.rest().size() <= MAX_POSTPONED_RANGES;
+    byte[] lasting = mayPostpone ? scan.afterExpiring(state.rest().get(0)) : null;
     BackfillState from = lasting == null ? state : state.postponedBefore(lasting);
-    List<byte[]> listed = new ArrayList<>();
-    try (MvccCursor cursor = openFirstRange(from)) {
-      for (long bytes = 0; cursor.next(); ) {
-        if (listed.size() == loop.size() || bytes >= STEP_BYTES) {
-          return new Listed(from, listed, cursor.key());
-        }
-        KeyValue row = cursor.entry();
-        listed.add(row.key());
-        bytes += row.key().length + row.valueLength();
-      }
-    }
-    return new Listed(from, listed, null);
-  }
-
-  /** The key behind the leading rows that are about to expire; null if there are no such. */
-  private byte @Nullable [] behindExpiring(BackfillState state) {
-    try (MvccCursor cursor = openFirstRange(state)) {
-      for (int passed = 0; passed < MAX_POSTPONED_ROWS && cursor.next(); passed++) {
-        if (!Step.isAboutToExpire(cursor.expireAt(), cursor.readTimestamp())) {
-          return passed == 0 ? null : cursor.key();
-        }
-      }
-    }
-    return null;
-  }
-
-  private MvccCursor openFirstRange(BackfillState state) {
-    return CallCursor.of(table.kv.openCursor(state.rest().get(0)));
+    RowScan.Page page = scan.page(from.rest().get(0), loop.size());
+    return new Listed(from, page.rows().stream().map(KeyValue::key).toList(), page.next());
   }
 
   private Outcome commit(BackfillState expected, Listed listed) {

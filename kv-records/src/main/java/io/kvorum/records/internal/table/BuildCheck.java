@@ -70,20 +70,24 @@ final class BuildCheck {
 
   /** Shows the fingerprint of each exclusive entry, with the key of its row. */
   private void scan(KeyRange rows, BiConsumer<byte[], Long> visitor) {
-    RowScan.run(
-        table.kv,
-        "the check before the build of index \"" + index.name() + "\" of \"" + table.name + "\"",
-        rows,
-        this::isBuilding,
-        page -> {
-          for (KeyValue row : page) {
-            for (Index.Entry entry : entriesOf(requireNonNull(schema), row)) {
-              if (entry.isExclusive()) {
-                visitor.accept(row.key(), fingerprints.of(entry.key()));
+    new RowScan(table)
+        .check(
+            "the check before the build of index \""
+                + index.name()
+                + "\" of \""
+                + table.name
+                + "\"",
+            rows,
+            this::isBuilding,
+            page -> {
+              for (KeyValue row : page) {
+                for (Index.Entry entry : entriesOf(requireNonNull(schema), row)) {
+                  if (entry.isExclusive()) {
+                    visitor.accept(row.key(), fingerprints.of(entry.key()));
+                  }
+                }
               }
-            }
-          }
-        });
+            });
   }
 
   /* A build whose progress is not written for a minute is reported as stopped. */

@@ -58,7 +58,7 @@ final class BuildStep {
     return rowKeys.size();
   }
 
-  /** About how much the added rows write. */
+  /** About how many bytes the added rows write. */
   long bytes() {
     return bytes;
   }

@@ -5,11 +5,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
-import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
@@ -28,16 +26,13 @@ final class IndexBuild {
    * cursor measures them, and a transaction scans them, and writes their entries together with the
    * progress. Any process can continue from there.
    *
-   * The build works behind leading rows that are about to expire, until they are gone or renewed.
-   * Only this process knows of that work: the stored progress stays before them.
+   * The build postpones leading rows that are about to expire, and works on the later rows. Only
+   * this process knows of that work: the stored progress never passes a postponed row.
    */
 
   // Steps grow with the rows that are done, because only a long build gains from large ones.
   private static final int FIRST_ROWS = 500;
   private static final int STEP_ROWS = 2_000;
-
-  private static final int STEP_BYTES = 1 << 20;
-  private static final int MAX_POSTPONED_ROWS = 100_000;
 
   /**
    * The rows of a step.
@@ -49,7 +44,17 @@ final class IndexBuild {
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Listed(
-      List<KeyRange> rest, int part, @Nullable KeyRange rows, byte @Nullable [] next) {}
+      List<KeyRange> rest, int part, @Nullable KeyRange rows, byte @Nullable [] next) {
+    static Listed of(List<KeyRange> rest, int part, RowScan.Page page) {
+      List<KeyValue> rows = page.rows();
+      if (rows.isEmpty()) {
+        return new Listed(rest, part, null, null);
+      }
+      rows.forEach(KeyValue::value); // refuses a large value, which no table has written
+      byte[] end = KeyRange.only(rows.get(rows.size() - 1).key()).end();
+      return new Listed(rest, part, KeyRange.of(rows.get(0).key(), end), page.next());
+    }
+  }
 
   /**
    * The state after a step.
@@ -65,6 +70,7 @@ final class IndexBuild {
   private final RowStore table;
   private final Index index;
   private final RowCodec<?> codec;
+  private final RowScan scan;
   private final KeyRange rows;
   private final StepLoop loop;
   private boolean mayChangeRows;
@@ -76,7 +82,8 @@ final class IndexBuild {
     this.table = table;
     this.index = index;
     this.codec = codec;
-    rows = RowScan.presentRows(table.kv, table.rowPrefix);
+    scan = new RowScan(table);
+    rows = scan.presentRows();
     String work = "the build of index \"" + index.name() + "\" of table \"" + table.name + "\"";
     loop = new StepLoop(table.kv, work, STEP_ROWS, BuildStep.BYTES).resumable();
   }
@@ -119,52 +126,20 @@ final class IndexBuild {
   }
 
   private Listed list(List<KeyRange> rest) {
+    int maxRows = (int) Math.min(loop.size(), Math.max(FIRST_ROWS, rowsDone / 2));
     KeyRange first = rest.get(0);
-    byte[] lasting = null;
-    try (MvccCursor cursor = open(first)) {
-      boolean hasRow = cursor.next();
-      if (!hasRow || !isAboutToExpire(cursor)) {
-        return list(rest, 0, cursor, hasRow);
-      }
-      for (int i = 0; rest.size() == 1 && lasting == null && cursor.next(); i++) {
-        lasting = i == MAX_POSTPONED_ROWS || !isAboutToExpire(cursor) ? cursor.key() : null;
-      }
+    RowScan.Page page = scan.pageUnlessExpiring(first, maxRows);
+    if (page != null) {
+      return Listed.of(rest, 0, page);
     }
-    // Work behind the expiring rows, unless no other row is left.
+    // Work on the rows after the expiring ones, unless no other row is left.
+    byte[] lasting = rest.size() == 1 ? scan.afterExpiring(first) : null;
     List<KeyRange> parts =
         lasting == null
             ? rest
             : List.of(KeyRange.of(first.start(), lasting), KeyRange.of(lasting, first.end()));
     int part = parts.size() - 1;
-    try (MvccCursor cursor = open(parts.get(part))) {
-      return list(parts, part, cursor, cursor.next());
-    }
-  }
-
-  private Listed list(List<KeyRange> rest, int part, MvccCursor cursor, boolean hasRow) {
-    if (!hasRow) {
-      return new Listed(rest, part, null, null);
-    }
-    byte[] first = cursor.key();
-    byte[] last = first;
-    long maxRows = Math.min(loop.size(), Math.max(FIRST_ROWS, rowsDone / 2));
-    long bytes = 0;
-    boolean hasNext = true;
-    for (int i = 0; hasNext && i < maxRows && bytes < STEP_BYTES; i++) {
-      last = cursor.key();
-      bytes += last.length + cursor.value().length;
-      hasNext = cursor.next();
-    }
-    KeyRange listed = KeyRange.of(first, KeyRange.only(last).end());
-    return new Listed(rest, part, listed, hasNext ? cursor.key() : null);
-  }
-
-  private MvccCursor open(KeyRange range) {
-    return CallCursor.of(table.kv.openCursor(range));
-  }
-
-  private static boolean isAboutToExpire(MvccCursor cursor) {
-    return Step.isAboutToExpire(cursor.expireAt(), cursor.readTimestamp());
+    return Listed.of(parts, part, scan.page(parts.get(part), maxRows));
   }
 
   private Outcome step(Transaction tx, Step room, byte @Nullable [] expected, Listed listed) {

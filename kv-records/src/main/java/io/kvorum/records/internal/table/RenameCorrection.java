@@ -156,12 +156,12 @@ public final class RenameCorrection {
     cleared = List.of();
     RowStore rows = new RowStore(kv, seen, showKey);
     Function<byte[], String> showRowKey = key -> showKey.apply(rows.primaryKey(key));
+    RowScan scan = new RowScan(rows);
     boolean isSuspended = kv.transact(tx -> suspend(tx, seen));
     if (isSuspended
-        && RowScan.run(
-            kv,
+        && scan.check(
             "the check of the renamed fields of table \"" + table + "\"",
-            RowScan.presentRows(kv, rows.rowPrefix),
+            scan.presentRows(),
             this::keepsLease,
             page -> page.forEach(row -> check(row, showRowKey)))) {
       cleared = fields.stream().map(MistakenField::path).toList();

@@ -17,6 +17,8 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.Step;
+import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.internal.queue.JobDetails;
 import io.kvorum.records.internal.queue.JobIds;
 import io.kvorum.records.internal.queue.JobReader;
@@ -54,7 +56,7 @@ final class QueueRepair {
   /** Twice what a queue needs that nobody else writes to. */
   private static final int MAX_PASSES = 12;
 
-  private static final int BATCH = 32;
+  private static final int STEP_CORRECTIONS = 32;
   private static final String UNORDERED =
       "an interrupted undo has lost its ordering key; a retry runs it out of order";
 
@@ -73,24 +75,33 @@ final class QueueRepair {
   }
 
   Jobs.Repair run(ClosingMark closure) {
-    long corrections = 0;
+    String work = "the repair of queue \"" + queue.name + "\"";
+    StepLoop loop = new StepLoop(queue.kv, work, STEP_CORRECTIONS, Long.MAX_VALUE);
+    long done = 0;
     for (int pass = 0; pass < MAX_PASSES; pass++) {
-      List<Consumer<Transaction>> steps = new Pass().plan();
-      if (steps.isEmpty()) {
-        return new Jobs.Repair(corrections, lostJobs.size(), List.copyOf(lostRecurring));
+      List<Consumer<Transaction>> planned = new Pass().plan();
+      if (planned.isEmpty()) {
+        loop.finished();
+        return new Jobs.Repair(done, lostJobs.size(), List.copyOf(lostRecurring));
       }
-      for (int from = 0; from < steps.size(); from += BATCH) {
-        var batch = steps.subList(from, Math.min(steps.size(), from + BATCH));
-        queue.kv.transact(
-            tx -> {
-              closure.check(tx.get(Schema.key(queue.name)));
-              batch.forEach(step -> step.accept(tx));
-              return null;
-            });
+      for (int from = 0; from < planned.size(); ) {
+        List<Consumer<Transaction>> rest = planned.subList(from, planned.size());
+        from += loop.commit((tx, step) -> correct(tx, step, closure, rest));
       }
-      corrections += steps.size();
+      done += planned.size();
     }
     throw inUse();
+  }
+
+  /** Makes the leading corrections that fit into a step, and returns their number. */
+  private int correct(
+      Transaction tx, Step step, ClosingMark closure, List<Consumer<Transaction>> corrections) {
+    closure.check(tx.get(Schema.key(queue.name)));
+    int count = 0;
+    while (count < corrections.size() && step.admit()) {
+      corrections.get(count++).accept(tx);
+    }
+    return count;
   }
 
   private KvException inUse() {
@@ -111,16 +122,16 @@ final class QueueRepair {
     private final JobReader snapshot = JobReader.snapshot(queue, ReadOptions.linearizable());
     private final Set<String> payloads = names(JOB);
     private final Map<String, Located> jobs = new TreeMap<>();
-    private final List<Consumer<Transaction>> steps = new ArrayList<>();
+    private final List<Consumer<Transaction>> corrections = new ArrayList<>();
 
     List<Consumer<Transaction>> plan() {
       for (Runnable kind :
           List.<Runnable>of(this::tickets, this::payloads, this::lists, this::bookkeeping)) {
-        if (steps.isEmpty()) {
+        if (corrections.isEmpty()) {
           kind.run();
         }
       }
-      return steps;
+      return corrections;
     }
 
     /** Keeps one ticket for each id, and none that lacks its payload. */
@@ -136,7 +147,7 @@ final class QueueRepair {
                 boolean hasPayload = isDead(job) || payloads.contains(job.ticket().position());
                 if (!hasPayload || jobs.putIfAbsent(job.ticket().id(), job) != null) {
                   lostJobs.add(job.ticket().id());
-                  steps.add(tx -> take(tx, job));
+                  corrections.add(tx -> take(tx, job));
                 }
               });
       jobs.keySet().forEach(lostJobs::remove);
@@ -151,14 +162,14 @@ final class QueueRepair {
                 JobTicket.idOf(position), JobTicket.millisOf(position), true, 0, true, null);
         Located job = jobs.get(ticket.id());
         if (ids.add(ticket.id())) {
-          steps.add(
+          corrections.add(
               tx -> {
                 if (!isOrdered || !queue.bury(tx, ticket, UNORDERED, null)) {
                   tx.put(queue.laneKey(ticket), ticket.bytes());
                 }
               });
         } else if (job == null || isDead(job) || !job.ticket().position().equals(position)) {
-          steps.add(tx -> tx.delete(queue.payloadKey(ticket)));
+          corrections.add(tx -> tx.delete(queue.payloadKey(ticket)));
         }
       }
     }
@@ -179,7 +190,7 @@ final class QueueRepair {
         String key = head.ticket().orderingKey();
         String tail = tails.get(key);
         if (tail != null && isDead(head)) { // only the first job of a list can be dead
-          steps.add(tx -> dropOrderingKey(tx, head));
+          corrections.add(tx -> dropOrderingKey(tx, head));
         } else if (tail != null) {
           move(head, queue.key(NEXT + tail));
         } else if (head.path().startsWith(NEXT)
@@ -198,7 +209,7 @@ final class QueueRepair {
       if (byPath.isEmpty()) {
         tails(tails);
       } else { // Reused ids have formed a cycle, or have linked the lists of two keys.
-        steps.clear();
+        corrections.clear();
         byPath.values().forEach(job -> move(job, queue.laneKey(job.ticket())));
       }
     }
@@ -216,7 +227,7 @@ final class QueueRepair {
       for (String key : keys) {
         byte[] tail = wanted.containsKey(key) ? wanted.get(key).getBytes(UTF_8) : null;
         if (!Arrays.equals(tail, stored.get(key))) {
-          steps.add(
+          corrections.add(
               tx -> {
                 checkUnchanged(Arrays.equals(tx.get(queue.key(TAIL + key)), stored.get(key)));
                 if (tail == null) {
@@ -243,7 +254,7 @@ final class QueueRepair {
                 ? due == ticket.dueMillis()
                 : !ticket.mayHaveDetails() || (!ticket.isMarked() && JobIds.isLegacy(ticket.id()));
         if (!canBeFound && !isDead(job)) {
-          steps.add(
+          corrections.add(
               tx -> {
                 read(tx, job);
                 byte[] key = queue.detailsKey(ticket);
@@ -258,7 +269,7 @@ final class QueueRepair {
       for (String name : Stream.concat(defined.stream(), timed.stream()).toList()) {
         if (!defined.contains(name) || !timed.contains(name)) {
           lostRecurring.add(name);
-          steps.add(tx -> new RecurringJobs(queue).remove(tx, name));
+          corrections.add(tx -> new RecurringJobs(queue).remove(tx, name));
         }
       }
     }
@@ -266,7 +277,7 @@ final class QueueRepair {
     private void count(String counter, long wanted) {
       long missing = wanted - QueueGauges.sum(snapshot, counter);
       if (missing != 0) {
-        steps.add(tx -> queue.count(tx, counter, missing));
+        corrections.add(tx -> queue.count(tx, counter, missing));
       }
     }
 
@@ -279,7 +290,7 @@ final class QueueRepair {
     }
 
     private void move(Located job, byte[] to) {
-      steps.add(
+      corrections.add(
           tx -> {
             take(tx, job);
             checkUnchanged(!tx.exists(to));
