@@ -4,9 +4,11 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.store.DurableFiles;
@@ -15,8 +17,10 @@ import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Properties;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -171,6 +175,51 @@ class ReplicaIdentityTest {
     assertThat(dir.resolve(part)).doesNotExist();
     Files.move(folder.resolve("away"), dir.resolve(part));
     itsOwnerFindsItsDataAgain();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLostStoreComesBackUnlessTheLogEndsBeforeItsHistory(boolean checkpoints) throws IOException {
+    dir = folder.resolve("lone");
+    try (KvNode node = KvNode.builder().dataDir(dir).cluster("a").holdFeatureLevel(2).start()) {
+      node.kv().put(KEY, new byte[0]);
+      checkpointIf(checkpoints, node);
+    }
+    Path older = copy(dir.resolve("raft"), folder.resolve("older"));
+    try (KvNode node = start("a", "n1")) {
+      await().until(() -> node.featureLevel() == FeatureLevel.NEWEST);
+      node.kv().put(KEY, KEY);
+      checkpointIf(checkpoints, node);
+    }
+    Files.move(dir.resolve("store"), folder.resolve("lost"));
+    Path newer = Files.move(dir.resolve("raft"), folder.resolve("newer"));
+    Files.move(older, dir.resolve("raft"));
+
+    assertThatThrownBy(() -> start("a", "n1").close())
+        .isInstanceOf(StoreCorruptException.class)
+        .hasMessageContaining("neither its store nor its Raft log holds that history");
+
+    Files.move(dir.resolve("raft"), older);
+    Files.move(dir.resolve("store"), folder.resolve("of the refused start"));
+    Files.move(newer, dir.resolve("raft"));
+    try (KvNode node = start("a", "n1")) {
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+    }
+  }
+
+  private static void checkpointIf(boolean isWanted, KvNode node) {
+    if (isWanted) {
+      assertThat(node.checkpoint(Duration.ofSeconds(30)).index()).isPositive();
+    }
+  }
+
+  private static Path copy(Path from, Path to) throws IOException {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+    return to;
   }
 
   /** As after a crash that came before the file had its name. */

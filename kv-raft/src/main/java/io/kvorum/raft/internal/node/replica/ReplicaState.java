@@ -39,6 +39,7 @@ public record ReplicaState(
     ReplicaEvents events,
     Lifecycle lifecycle,
     Observation observation,
+    LostHistory lostHistory,
     Scheduler scheduler)
     implements HostedGroup {
 
@@ -62,6 +63,7 @@ public record ReplicaState(
     NamedHolders holders = new NamedHolders(store);
     RaftLogTail.Result log =
         RaftLogTail.check(logDir, context.group().maxEntryBytes(), holders::note);
+    LostHistory lost = LostHistory.find(context, store, logDir);
     Lifecycle lifecycle = new Lifecycle(context.id(), context.blobs().activity());
     AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
     GroupClock clock =
@@ -94,7 +96,7 @@ public record ReplicaState(
                 clock::millis,
                 holders));
     return new ReplicaState(
-        store, machine, applied, clock, events, lifecycle, observation, context.scheduler());
+        store, machine, applied, clock, events, lifecycle, observation, lost, context.scheduler());
   }
 
   @Override

@@ -99,7 +99,8 @@ class HandOverBeforeCloseTest {
     PeerLinks links = new ScriptedNetwork(clock, this::answer).links("a", OTHERS);
     AppliedWaiters applied = new AppliedWaiters(LogPosition.NONE, 0);
     InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults());
-    ReplicaState state = new ReplicaState(store, null, applied, null, null, null, null, scheduler);
+    ReplicaState state =
+        new ReplicaState(store, null, applied, null, null, null, null, null, scheduler);
     return new Leadership(
         server,
         links,
