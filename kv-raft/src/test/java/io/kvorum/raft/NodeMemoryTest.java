@@ -61,6 +61,15 @@ class NodeMemoryTest {
     assertThat(dir).isEmptyDirectory();
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {Long.MAX_VALUE, Long.MAX_VALUE - 100 * MIB, Long.MAX_VALUE / 32 * 31})
+  void aLimitThatNoBudgetCanHoldIsRefusedAsSuch(long bytes) {
+    assertThatThrownBy(KvNode.builder().dataDir(dir).maxInFlight(1, bytes)::start)
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessage(
+            "maxInFlight is %d bytes, which no memoryBudget can hold; lower maxInFlight", bytes);
+  }
+
   @Test
   void theBudgetThatARefusalNamesIsTheLeastThatWorks() {
     String refusal = catchThrowable(() -> NodeMemory.of(settings(120 * MIB))).getMessage();

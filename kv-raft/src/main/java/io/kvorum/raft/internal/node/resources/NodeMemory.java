@@ -46,11 +46,11 @@ public record NodeMemory(
     long cache = segmentCache(budget);
     long lowest = MemoryBudget.lowestForStore(settings.node().storeOptions().maxValueBytes());
     long local = local(budget, lowest);
-    long fixed = Math.addExact(logBuffer + appendBuffers, settings.node().maxBytes());
-    long store = budget - fixed - cache - local;
-    if (store < lowest) {
+    long fixed = logBuffer + appendBuffers + settings.node().maxBytes(); // negative on overflow
+    if (fixed < 0 || budget - cache - local - lowest < fixed) {
       throw refused(settings, budget, leastBudget(fixed, lowest));
     }
+    long store = budget - fixed - cache - local;
     long toGrow = Math.max(0, Math.min(2L * entry - appendBuffers, store - lowest));
     return new NodeMemory(
         settings.node().maxBytes(),
@@ -69,11 +69,13 @@ public record NodeMemory(
     return Math.max(lowest, budget / SMALL_SHARE);
   }
 
-  /* Two parts grow with the budget. */
+  /* Two parts grow with the budget. Negative if no budget is enough. */
   private static long leastBudget(long fixed, long lowest) {
     for (long budget = 0; ; ) {
       long needed = fixed + segmentCache(budget) + local(budget, lowest) + lowest;
-      if (needed <= budget) {
+      if (fixed < 0 || needed < 0) {
+        return -1;
+      } else if (needed <= budget) {
         return budget;
       }
       budget = needed;
@@ -82,6 +84,12 @@ public record NodeMemory(
 
   private static InvalidArgumentException refused(
       GroupSettings settings, long budget, long needed) {
+    if (needed < 0) {
+      return new InvalidArgumentException(
+          "maxInFlight is "
+              + settings.node().maxBytes()
+              + " bytes, which no memoryBudget can hold; lower maxInFlight");
+    }
     return new InvalidArgumentException(
         "memoryBudget is "
             + budget
