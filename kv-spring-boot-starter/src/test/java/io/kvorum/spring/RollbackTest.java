@@ -42,11 +42,11 @@ class RollbackTest {
   @Test
   @Tag("gate")
   void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
-    theOlderReleaseStartsAndKeepsALogin("0.8.0", 5);
+    theOlderReleaseStartsAndKeepsALogin("0.9.0", 5);
   }
 
   @ParameterizedTest
-  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5"})
+  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5", "0.8.0, 5"})
   @SuppressWarnings("unchecked") // Service, of another class loader
   void theOlderReleaseStartsAndKeepsALogin(String version, int level) throws Exception {
     String released = System.getProperty("kvorum.released", "");

@@ -36,7 +36,7 @@ final class ReleasedContractTest {
   @TempDir Path folder;
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"})
+  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"})
   void everyPromiseIsKept(String version) throws Exception {
     Path jar = Release.of(version).jars().resolve("kv-testkit-" + version + "-SNAPSHOT.jar");
     try (URLClassLoader released = new ReleasedPromises(jar);

@@ -191,7 +191,7 @@ final class RollingUpgradeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.8.0, 5"})
+  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.9.0, 5"})
   void aClusterUnderLoadGoesBackHalfWayAndThenServesThePreviousTools(String version, int level)
       throws Exception {
     startGroups(version, level);
@@ -279,12 +279,12 @@ final class RollingUpgradeTest {
   @Test
   @Tag("gate")
   void aHeldClusterGoesBackToThePreviousRelease() {
-    upgradeUnderHoldAndGoBack("0.8.0", 5);
+    upgradeUnderHoldAndGoBack("0.9.0", 5);
   }
 
   @ParameterizedTest
   @Tag("nightly")
-  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5"})
+  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5", "0.8.0, 5"})
   void aHeldClusterGoesBackToAnEarlierRelease(String version, int level) {
     upgradeUnderHoldAndGoBack(version, level);
   }
@@ -436,7 +436,7 @@ final class RollingUpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"})
+  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"})
   void anOlderLeaderAnswersEachOfManyWritesOfAFollower(String version) {
     startAll(version);
     lead("n1");
@@ -454,6 +454,31 @@ final class RollingUpgradeTest {
         assertThat(follower.kv().get(keys.get(i), ReadOptions.at(ts))).isEqualTo(keys.get(i));
         assertThat(follower.kv().get(keys.get(i), ReadOptions.at(ts - 1))).isNull();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0.8.0", "0.9.0"})
+  void nodesOfTwoReleasesTakeTurnsUnderALeaderOfEither(String version) {
+    release = Release.of(version);
+    IDS.forEach(id -> begin(id, !id.equals("n3")));
+    replicas.values().forEach(ReplicaProcess::awaitReady);
+    await().atMost(PATIENCE).until(() -> IDS.stream().allMatch(id -> level(id) == 5));
+    for (String leader : List.of("n1", "n3")) {
+      lead(leader);
+      List<CompletableFuture<String>> races =
+          IDS.stream()
+              .map(
+                  id ->
+                      CompletableFuture.supplyAsync(
+                          () -> replica(id).ask("RACE under-" + leader, PATIENCE),
+                          task -> new Thread(task).start()))
+              .toList();
+      int runs = races.stream().map(CompletableFuture::join).mapToInt(Integer::parseInt).sum();
+
+      int calls = IDS.size() * HotCounter.CALLS;
+      assertThat(replica("n3").ask("COUNTER under-" + leader, PATIENCE)).isEqualTo("" + calls);
+      assertThat(runs).as("under %s", leader).isLessThan(HotCounter.MAX_RUNS_PER_CALL * calls);
     }
   }
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1200)
 final class ServiceUpgradeTest {
 
-  private static final String PREVIOUS = "0.8.0";
+  private static final String PREVIOUS = "0.9.0";
   private static final List<String> IDS = List.of("n1", "n2", "n3");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -46,6 +46,8 @@ public final class UpgradedReplica {
             "LOCK", (node, call) -> LockCalls.answer(node, call),
             "GROUPS", (node, call) -> GroupsCalls.answer(node, call),
             "READ", (node, key) -> Reading.read(node.kv().withTimeout(PATIENCE), key),
+            "RACE", (node, name) -> "" + HotCounter.race(node.kv().withTimeout(PATIENCE), name),
+            "COUNTER", (node, name) -> Counting.get(node.kv().withTimeout(PATIENCE), name),
             "COUNT", (node, nothing) -> Counting.count(node.kv().withTimeout(PATIENCE)));
     System.exit(ReplicaConversation.run(builder::start, more));
   }
@@ -64,6 +66,10 @@ public final class UpgradedReplica {
 
   /** In a class of its own, which the released versions never load. */
   private static final class Counting {
+    static String get(ReplicatedKv kv, String name) {
+      return "" + kv.counter(name).get();
+    }
+
     /** Adds 3, with each kind of call that uses an update. */
     static String count(ReplicatedKv kv) {
       Counter counter = kv.counter("counts/all");
