@@ -17,6 +17,7 @@ import io.kvorum.api.internal.range.Ranges;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -190,15 +191,15 @@ final class LongScansTest {
   }
 
   @Test
-  void repeatedScansThatAreTooManyTogetherEvictNothing() {
-    assertEvictsNothing(
-        () -> {
-          scan(false);
-          for (int run = 0; run < 3 * 5; run++) {
-            int first = KEYS / 2 + run % 5 * 2_000;
-            assertThat(store.scanAt(KeyRange.from(key(first)), 1_500, ts)).hasSize(1_500);
-          }
-        });
+  void ofFiveRepeatedScansOfASixthOfTheCacheOneIsCached() {
+    fillCache();
+    long[] missed = new long[5];
+    for (int run = 0; run < 3 * missed.length; run++) {
+      KeyRange range = KeyRange.from(key(run % 5 * 2_000));
+      missed[run % 5] =
+          reads.missedBlocks(() -> assertThat(store.scanAt(range, 1_500, ts)).hasSize(1_500));
+    }
+    assertThat(Arrays.stream(missed).filter(blocks -> blocks < 10)).hasSize(1);
   }
 
   private void fillCache() {

@@ -26,6 +26,7 @@ import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 
@@ -276,6 +278,39 @@ final class RangeCountsTest {
         .isEqualTo(500);
     assertThat(count(ALL, 1)).as("leaves no block that ignores the delete").isEqualTo(500);
     assertThat(count(ALL, 2)).isEqualTo(450);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "wider than the range, '', 0",
+    "the range itself, 05, 0",
+    "one of its first keys, 0502, 49",
+    "one of its last keys, 0560, 49"
+  })
+  void aPrefixDeleteDuringAFirstWalkIsNotMissed(String what, String prefix, int left) {
+    for (boolean reverse : List.of(false, true)) {
+      write(IntStream.range(250, 300).mapToObj(i -> put(2 * i)).toArray(Mutation[]::new));
+      store.live().get().counts().release();
+      long ts = store.lastCommitTs();
+      KeyRange range = KeyRange.prefix(new byte[] {5});
+      BooleanSupplier deletesOnce =
+          () -> {
+            if (store.lastCommitTs() == ts) {
+              CompletableFuture.runAsync(() -> deletePrefix(HexFormat.of().parseHex(prefix)))
+                  .join();
+            }
+            return true;
+          };
+      KeyCount first = new KeyCount(List.of(range), reverse, Long.MAX_VALUE);
+
+      assertThat(store.queryAt(first, ts, deletesOnce).total()).isEqualTo(50);
+      assertThat(count(range, ts + 1)).as(what).isEqualTo(left);
+    }
+  }
+
+  private void deletePrefix(byte[] prefix) {
+    long ts = store.lastCommitTs() + 1;
+    store.deletePrefixAtRaft(new LogPosition(1, ts), prefix, null, ts);
   }
 
   @Test

@@ -3,8 +3,10 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.Prefetching;
 import io.kvorum.store.SyncModes;
 import io.kvorum.store.rocks.db.Durability;
+import io.kvorum.store.rocks.db.LookupCosts;
 import java.nio.file.Path;
 
 /** What the crash tests need of a store and no user can have. */
@@ -36,6 +38,11 @@ public final class RelaxedStores {
         CacheLimits.USUAL.counting(bytes, blockKeys),
         durability,
         TombstoneWriter.Pace.USUAL);
+  }
+
+  /** Has a store prefetch as if each read waited for a slow disk. */
+  public static void makeCold(Prefetching ofStore) {
+    ((ColdKeys) ofStore).costs().setMode(LookupCosts.Mode.FORCED);
   }
 
   /** Writes the next tombstones of a prefix delete, if one stands. */
