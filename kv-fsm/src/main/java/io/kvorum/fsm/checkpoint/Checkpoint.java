@@ -2,7 +2,9 @@
 package io.kvorum.fsm.checkpoint;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.codec.Hashes;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +16,6 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
-import org.apache.ratis.util.MD5FileUtil;
 
 /**
  * A directory {@code checkpoint-TERM_INDEX} with the store's files in {@code store/} and a
@@ -91,7 +92,9 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
       files.add(new FileInfo(dir.resolve(entry.path()), md5));
     }
     Path manifestFile = dir.resolve(CheckpointManifest.FILE_NAME);
-    files.add(new FileInfo(manifestFile, MD5FileUtil.computeMd5ForFile(manifestFile.toFile())));
+    // Ratis's MD5FileUtil would map the file, and Windows cannot delete a file that is mapped.
+    byte[] manifestMd5 = Hashes.md5().digest(Files.readAllBytes(manifestFile));
+    files.add(new FileInfo(manifestFile, MD5Hash.newInstance(manifestMd5)));
     return new FileListSnapshotInfo(files, termIndex());
   }
 }

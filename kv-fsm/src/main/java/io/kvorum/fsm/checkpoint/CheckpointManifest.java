@@ -226,7 +226,7 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
   private static void checkPath(String path) {
     Path relative = Path.of(path);
     if (path.isEmpty()
-        || relative.isAbsolute()
+        || relative.getRoot() != null // on Windows, /x and C:x have a root but are not absolute
         || !relative.normalize().equals(relative)
         || relative.startsWith("..")) {
       throw new InvalidArgumentException(

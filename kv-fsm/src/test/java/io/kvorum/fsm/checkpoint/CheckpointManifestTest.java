@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import org.apache.ratis.server.storage.FileInfo;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 final class CheckpointManifestTest {
@@ -127,6 +128,10 @@ final class CheckpointManifestTest {
 
   /** What was not read again has the hash that the earlier manifest says, which no content has. */
   @Test
+  @DisabledIfEnvironmentVariable(
+      named = "KVORUM_WINE",
+      matches = "true",
+      disabledReason = "links: under Wine they are copies")
   void aTableThatTheEarlierCheckpointHoldsIsNotReadAgain(@TempDir Path other) throws IOException {
     Files.createDirectories(other.resolve("store"));
     for (String name : new String[] {"linked.sst", "copied.sst", "linked.log"}) {

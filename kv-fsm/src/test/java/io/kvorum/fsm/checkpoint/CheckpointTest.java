@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
@@ -33,6 +34,8 @@ import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -68,7 +71,9 @@ final class CheckpointTest {
       SnapshotInfo latest = replica.machine.getLatestSnapshot();
       assertThat(latest.getTermIndex().getIndex()).isEqualTo(9);
       for (FileInfo file : latest.getFiles()) {
-        assertThat(MD5FileUtil.computeMd5ForFile(file.getPath().toFile()))
+        assertThat(
+                MD5Hash.newInstance(
+                    MD5FileUtil.newMD5().digest(Files.readAllBytes(file.getPath()))))
             .isEqualTo(file.getFileDigest());
       }
       assertThat(latest.getFiles())
@@ -409,6 +414,7 @@ final class CheckpointTest {
 
   @ParameterizedTest
   @EnumSource
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links: a symbolic one needs a special right")
   void aCheckpointThatCannotBeOpenedIsNeitherReplacedNorCalledDamaged(StoreKind kind)
       throws IOException {
     try (CheckpointableStore store = kind.open(dir.resolve("store"));
