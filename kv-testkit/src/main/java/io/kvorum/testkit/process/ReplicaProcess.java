@@ -218,7 +218,7 @@ public final class ReplicaProcess implements AutoCloseable {
   @Override
   public void close() {
     if (process.isAlive()) {
-      resume();
+      resumeIfPaused();
       try {
         String unused = ask("STOP", STOP);
       } catch (ReplicaProcessException e) {
@@ -228,6 +228,13 @@ public final class ReplicaProcess implements AutoCloseable {
       if (!awaitExit(STOP)) {
         kill();
       }
+    }
+  }
+
+  /* Windows has no signals, so a process that was never paused must not get one. */
+  private synchronized void resumeIfPaused() {
+    if (killAtExit != null) {
+      resume();
     }
   }
 
