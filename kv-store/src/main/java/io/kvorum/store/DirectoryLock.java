@@ -116,6 +116,14 @@ public final class DirectoryLock implements AutoCloseable {
         null);
   }
 
+  /** Deletes the lock file. On Windows that ends the lock first, and fails if another takes it. */
+  public void deleteFile() throws IOException {
+    if (!Platform.CURRENT.deletesOpenFiles()) {
+      close();
+    }
+    Files.delete(key.resolve("LOCK"));
+  }
+
   /** Whether {@link #mark} was ever called for this directory. */
   public boolean isMarked() throws IOException {
     return file.length() > 0;

@@ -19,7 +19,7 @@ public enum Platform {
   /** The system of this process. */
   public static final Platform CURRENT = named(System.getProperty("os.name", ""));
 
-  /** Whether the runtime has the optional module {@code jdk.jfr}. */
+  /** Whether the runtime has the module {@code jdk.jfr}. */
   public static final boolean HAS_FLIGHT_RECORDER =
       ModuleLayer.boot().findModule("jdk.jfr").isPresent();
 
@@ -68,8 +68,16 @@ public enum Platform {
     return this == WINDOWS || encoding.equalsIgnoreCase("UTF-8");
   }
 
-  /** Whether the file of a native library can be deleted while the library is loaded. */
-  public boolean deletesLoadedLibraries() {
+  /** Whether any file can be deleted while it is open, or loaded as a library. */
+  public boolean deletesOpenFiles() {
+    return this == POSIX;
+  }
+
+  /**
+   * Whether Java can write past the page cache. On Windows, the JDK opens a second handle for that
+   * and never closes it, so the file cannot be deleted until the process ends.
+   */
+  public boolean hasDirectIo() {
     return this == POSIX;
   }
 

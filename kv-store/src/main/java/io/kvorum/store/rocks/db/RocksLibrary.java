@@ -111,7 +111,7 @@ public final class RocksLibrary {
     try {
       NativeLibraryLoader.getInstance().loadLibrary(own.toString());
     } finally {
-      if (Platform.CURRENT.deletesLoadedLibraries()) {
+      if (Platform.CURRENT.deletesOpenFiles()) {
         DurableFiles.deleteTree(own);
       } else {
         deleteEarlierCopies(folder);
@@ -147,8 +147,11 @@ public final class RocksLibrary {
 
   private static boolean isOnLibraryPath() {
     String path = System.getProperty("java.library.path", "");
+    // On Windows, the JVM looks for the name without the "lib" that it has in the jar.
+    String loadable = System.mapLibraryName(Environment.getJniLibraryName("rocksdb"));
     for (String folder : path.split(File.pathSeparator, -1)) {
       if (new File(folder, Environment.getJniLibraryFileName("rocksdb")).exists()
+          || new File(folder, loadable).exists()
           || new File(folder, Environment.getSharedLibraryFileName("rocksdb")).exists()) {
         return true;
       }

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.util.Environment;
 
@@ -32,6 +33,7 @@ class RocksLibraryTest {
   @Test
   void aFolderThatCannotBeUsedIsNamedAndAnotherOneHelpsAtOnce() throws Exception {
     Path good = Files.createDirectory(dir.resolve("good"));
+    int left = OS.WINDOWS.isCurrentOs() ? 1 : 0; // it deletes no library that is loaded
     String output = run("-Djava.io.tmpdir=" + dir.resolve("missing"), good.toString());
     assertThat(output.lines())
         .satisfiesExactly(
@@ -39,7 +41,7 @@ class RocksLibraryTest {
                 assertThat(first)
                     .startsWith("failed: the native library of RocksDB")
                     .contains(dir.resolve("missing").toString(), "-Dkvorum.native.dir=FOLDER"),
-            second -> assertThat(second).isEqualTo("open; left in the folder: 0"));
+            second -> assertThat(second).isEqualTo("open; left in the folder: " + left));
   }
 
   @Test
@@ -47,7 +49,9 @@ class RocksLibraryTest {
     Path libraries = Files.createDirectory(dir.resolve("libraries"));
     try (InputStream library = RocksLibrary.class.getClassLoader().getResourceAsStream(FILE)) {
       assertThat(library).isNotNull();
-      Files.copy(library, libraries.resolve(FILE));
+      Files.copy(
+          library,
+          libraries.resolve(OS.WINDOWS.isCurrentOs() ? FILE.substring("lib".length()) : FILE));
     }
     String output =
         run(

@@ -117,7 +117,7 @@ public final class RestoredDirectory {
         try {
           return write(source, upTo);
         } catch (IOException | RuntimeException | Error e) {
-          clear(e);
+          clear(lock, e);
           throw e;
         }
       }
@@ -201,26 +201,23 @@ public final class RestoredDirectory {
         .toList();
   }
 
-  /* The lock's file last: without it, a start would take the rest for whole. */
   private List<Path> content() throws IOException {
     try (Stream<Path> files = Files.list(root)) {
-      return files
-          .filter(file -> !file.endsWith(LOST_AND_FOUND))
-          .sorted(Comparator.comparing(file -> file.endsWith("LOCK")))
-          .toList();
+      return files.filter(file -> !file.endsWith(LOST_AND_FOUND)).toList();
     }
   }
 
   /* Deletes the written files, so that the call can be repeated. */
-  private void clear(Throwable failure) {
+  private void clear(DirectoryLock lock, Throwable failure) {
     try {
-      for (Path entry : content()) {
+      for (Path entry : content().stream().filter(file -> !file.endsWith("LOCK")).toList()) {
         try (Stream<Path> files = Files.walk(entry)) {
           for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
             Files.delete(file);
           }
         }
       }
+      lock.deleteFile(); // last: without it, a start would take the rest for whole
     } catch (IOException e) {
       failure.addSuppressed(e);
     }

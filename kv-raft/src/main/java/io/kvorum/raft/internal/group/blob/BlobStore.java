@@ -10,6 +10,7 @@ import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,6 +19,9 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +55,12 @@ public final class BlobStore implements LocalBlobs {
 
   /* Such a file stays until a sound file takes its place: it may be the best copy that is left. */
   private final Set<String> damaged = ConcurrentHashMap.newKeySet();
+
+  /*
+   * Windows refuses to replace a file that is open. Reads and renames share this lock, and a rename
+   * that was refused takes it alone.
+   */
+  private final ReadWriteLock openFiles = new ReentrantReadWriteLock();
 
   private final Object names = new Object();
   private final Set<String> storedInRound = new HashSet<>(); // guarded by names
@@ -127,10 +137,23 @@ public final class BlobStore implements LocalBlobs {
         directory.resolve(blob.sha256() + "." + temporaries.incrementAndGet() + TEMPORARY);
     try {
       files.write(temporary, content);
-      Files.move(temporary, file(blob.sha256()), StandardCopyOption.ATOMIC_MOVE);
+      try {
+        rename(temporary, blob, openFiles.readLock());
+      } catch (FileSystemException e) {
+        rename(temporary, blob, openFiles.writeLock()); // any other cause fails it again
+      }
     } catch (IOException e) {
       Files.deleteIfExists(temporary);
       throw e;
+    }
+  }
+
+  private void rename(Path temporary, Blob blob, Lock lock) throws IOException {
+    lock.lock();
+    try {
+      Files.move(temporary, file(blob.sha256()), StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -177,7 +200,7 @@ public final class BlobStore implements LocalBlobs {
   private byte @Nullable [] verified(String sha256) {
     Path file = file(sha256);
     try {
-      byte[] content = Files.size(file) > BLOB_BYTES ? new byte[0] : Files.readAllBytes(file);
+      byte[] content = content(file);
       if (content.length > 0 && Blob.of(ByteBuffer.wrap(content)).sha256().equals(sha256)) {
         damaged.remove(sha256);
         return content;
@@ -194,6 +217,15 @@ public final class BlobStore implements LocalBlobs {
     }
     damaged.add(sha256);
     return null;
+  }
+
+  private byte[] content(Path file) throws IOException {
+    openFiles.readLock().lock();
+    try {
+      return Files.size(file) > BLOB_BYTES ? new byte[0] : Files.readAllBytes(file);
+    } finally {
+      openFiles.readLock().unlock();
+    }
   }
 
   /** Whether there is a file for the blob, and its last reading has found no damage. */

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.blob;
 
 import com.sun.nio.file.ExtendedOpenOption;
 import io.kvorum.store.DurableFiles;
+import io.kvorum.store.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -37,7 +38,7 @@ final class UncachedFiles {
 
   /** For files in a directory. */
   static UncachedFiles in(Path directory) throws IOException {
-    long block = Files.getFileStore(directory).getBlockSize();
+    long block = Platform.CURRENT.hasDirectIo() ? Files.getFileStore(directory).getBlockSize() : 0;
     return new UncachedFiles(block > BUFFER_BYTES ? 0 : (int) block);
   }
 

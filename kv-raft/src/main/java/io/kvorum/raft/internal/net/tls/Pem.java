@@ -103,11 +103,12 @@ final class Pem {
     } catch (NoSuchFileException e) {
       problem = "does not exist";
     } catch (AccessDeniedException e) {
-      problem = "cannot be read: this process lacks the permission";
+      problem = "cannot be read: this process lacks the permission"; // or, on Windows, a directory
     } catch (IOException e) {
-      problem = Files.isDirectory(file) ? "is a directory" : "cannot be read: " + e.getMessage();
+      problem = "cannot be read: " + e.getMessage();
     }
-    throw new InvalidArgumentException(what + " " + file + " " + problem);
+    throw new InvalidArgumentException(
+        what + " " + file + " " + (Files.isDirectory(file) ? "is a directory" : problem));
   }
 
   private static String text(byte[] bytes) {
