@@ -61,6 +61,7 @@ final class XmlPart implements Closeable {
     // Each &quot; counts towards these limits, which are 100,000 from JDK 24 on.
     factory.setProperty("jdk.xml.totalEntitySizeLimit", "0");
     factory.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
+    factory.setProperty("jdk.xml.maxElementDepth", "0"); // MAX_DEPTH has the clearer message
     return factory;
   }
 
