@@ -66,8 +66,8 @@ public final class MemoryBudget {
     return budget;
   }
 
-  /* The JDK reads the limits of the control group here. */
-  private static long machineBytes() {
+  /** The memory of the container if that has a limit, and otherwise of the machine. */
+  public static long machineBytes() {
     return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
   }
 }

@@ -33,12 +33,35 @@ final class ResidentMemoryChild {
   static final int MEAN_ROW_BYTES = 4_500;
   static final int THREADS = 50;
 
+  /** Of rounds. The first kind makes gets. */
+  static final int KINDS = 5;
+
   /** The system property of the control. */
   static final String NO_TRIM = "control.noTrim";
 
+  /** The system property for other {@link Limits}. */
+  static final String LIMITS = "limits";
+
+  enum Limits {
+    SMALL(BUDGET, 1 << 16, 24L << 20),
+    /** As docs/operating.md gives them for a container of 512 MiB. */
+    HALF_A_GIB(112L << 20, 1 << 20, 20L << 20),
+    /** The defaults on a machine with 8 GiB or more. */
+    DEFAULT(1L << 30, 16 << 20, 64L << 20);
+
+    final long budget;
+    final int maxValueBytes;
+    final long inFlightBytes;
+
+    Limits(long budget, int maxValueBytes, long inFlightBytes) {
+      this.budget = budget;
+      this.maxValueBytes = maxValueBytes;
+      this.inFlightBytes = inFlightBytes;
+    }
+  }
+
   private static final int ROWS_A_WRITE = 100;
   private static final int PAGE = 5;
-  private static final int KINDS = 5;
   private static final KeyRange ROWS = KeyRange.prefix("row/".getBytes(UTF_8));
 
   /* One queue each, so that a test can say which thread gets a task. */
@@ -52,6 +75,7 @@ final class ResidentMemoryChild {
       ManagementFactory.getPlatformMBeanServer()
           .unregisterMBean(new ObjectName("com.sun.management:type=DiagnosticCommand"));
     }
+    Limits limits = Limits.valueOf(System.getProperty(LIMITS, Limits.SMALL.name()));
     ResidentMemoryChild child = new ResidentMemoryChild();
     System.exit(
         ReplicaProgram.run(
@@ -59,8 +83,10 @@ final class ResidentMemoryChild {
             builder ->
                 builder
                     .storeOptions(
-                        StoreOptions.defaults().withMaxValueBytes(1 << 16).withMemoryBudget(BUDGET))
-                    .maxInFlight(1_024, 24L << 20)
+                        StoreOptions.defaults()
+                            .withMaxValueBytes(limits.maxValueBytes)
+                            .withMemoryBudget(limits.budget))
+                    .maxInFlight(1_024, limits.inFlightBytes)
                     .requestTimeout(Duration.ofMinutes(2)),
             Map.of(
                 "CACHE",

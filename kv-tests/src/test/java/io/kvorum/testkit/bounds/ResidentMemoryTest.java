@@ -2,12 +2,15 @@
 package io.kvorum.testkit.bounds;
 
 import static io.kvorum.testkit.bounds.ResidentMemoryChild.BUDGET;
+import static io.kvorum.testkit.bounds.ResidentMemoryChild.KINDS;
 import static io.kvorum.testkit.bounds.ResidentMemoryChild.MEAN_ROW_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kvorum.testkit.bounds.ResidentMemoryChild.Limits;
 import io.kvorum.testkit.process.Hosts;
 import io.kvorum.testkit.process.ProcessCluster;
+import io.kvorum.testkit.process.ReplicaProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,14 +19,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Three processes hold ten times as much data as their block caches, and the threads of a pool take
- * turns at reading much of it. Each heap is resident from the start, so all growth is beside it.
+ * Processes hold more data than their block caches, and the threads of a pool take turns at reading
+ * much of it. Each heap is resident from the start, so all growth is off the heap.
  */
 @Tag("slow")
 final class ResidentMemoryTest {
@@ -31,6 +37,8 @@ final class ResidentMemoryTest {
   private static final int FIRST_ROWS = 200;
   private static final int ROUNDS = 20;
   private static final int FEW_ROUNDS = 3;
+  private static final int TURNS = 8;
+  private static final String ONE_ARENA = "MALLOC_ARENA_MAX=1";
   private static final Duration LIMIT = Duration.ofMinutes(10);
 
   @TempDir Path folder;
@@ -84,14 +92,59 @@ final class ResidentMemoryTest {
     }
   }
 
+  /** The worst load known: one thread after the other refills the cache with gets. */
+  @ParameterizedTest
+  @CsvSource({ONE_ARENA + ", 1.25", "'', 2"})
+  void atTheDefaultBudgetANodeFitsTheContainerOfTheManual(String allocator, double budgets) {
+    try (ProcessCluster cluster = start(1, 256, allocator, limits(Limits.DEFAULT))) {
+      ReplicaProcess node = cluster.process(cluster.awaitLeader());
+      cachedRows = Integer.parseInt(node.ask("CACHE", LIMIT)) / MEAN_ROW_BYTES;
+      rows = Integer.parseInt(node.ask("FILL 0 " + 2 * cachedRows, LIMIT));
+      for (int turn = 0; turn < TURNS; turn++) {
+        var unused = node.ask("ROUND " + turn * KINDS + " " + rows + " " + cachedRows, LIMIT);
+      }
+      assertThat(peakMib(node, allocator)).isLessThanOrEqualTo(256 + (long) (budgets * 1024) + 256);
+    }
+  }
+
+  /* With both compilers, as in a service: C2 needs memory of its own. */
+  @Test
+  void theSettingsOfTheManualFitHalfAGib() {
+    String options = "-XX:TieredStopAtLevel=4 " + limits(Limits.HALF_A_GIB);
+    try (ProcessCluster cluster = start(3, 112, ONE_ARENA, options)) {
+      fill(cluster);
+      runRounds(cluster, cluster.ids(), KINDS);
+      for (String id : cluster.ids()) {
+        assertThat(cluster.process(id).ask("VERIFY", LIMIT)).isEqualTo(rows + " " + notes);
+        assertThat(peakMib(cluster.process(id), ONE_ARENA)).isLessThanOrEqualTo(512);
+      }
+    }
+  }
+
+  private static String limits(Limits limits) {
+    return "-D" + ResidentMemoryChild.LIMITS + "=" + limits;
+  }
+
+  private static long peakMib(ReplicaProcess node, String allocator) {
+    long peak = node.mostMemoryBytes() >> 20;
+    System.out.printf(Locale.ROOT, "%s had at most %d MiB with '%s'%n", node.id(), peak, allocator);
+    assertThat(peak).isPositive();
+    return peak;
+  }
+
   private ProcessCluster start(boolean trims) {
-    List<String> options =
-        List.of(
-            "-Xms256m", "-XX:+AlwaysPreTouch", "-D" + ResidentMemoryChild.NO_TRIM + "=" + !trims);
+    return start(3, 256, "", "-D" + ResidentMemoryChild.NO_TRIM + "=" + !trims);
+  }
+
+  /* _JAVA_OPTIONS overrides the options that ProcessCluster gives. */
+  private ProcessCluster start(int replicas, int heapMib, String allocator, String more) {
+    String options = "-Xms" + heapMib + "m -Xmx" + heapMib + "m -XX:+AlwaysPreTouch " + more;
+    List<String> prefix =
+        Stream.of("env", allocator, "_JAVA_OPTIONS=" + options).filter(s -> !s.isEmpty()).toList();
     return ProcessCluster.start(
         folder,
-        new WithOptions(Hosts.loopback(4), options),
-        3,
+        new WithPrefix(Hosts.loopback(4), prefix),
+        replicas,
         ResidentMemoryChild.class.getName(),
         List.of("sync=NOWAL", "election=2000-4000"));
   }
@@ -141,7 +194,7 @@ final class ResidentMemoryTest {
     }
   }
 
-  private record WithOptions(Hosts hosts, List<String> options) implements Hosts {
+  private record WithPrefix(Hosts hosts, List<String> prefix) implements Hosts {
     @Override
     public SortedMap<String, String> addresses() {
       return hosts.addresses();
@@ -149,12 +202,12 @@ final class ResidentMemoryTest {
 
     @Override
     public List<String> commandPrefix(String id) {
-      return hosts.commandPrefix(id);
+      return prefix;
     }
 
     @Override
     public List<String> jvmOptions(String id) {
-      return options;
+      return hosts.jvmOptions(id);
     }
 
     @Override

@@ -73,6 +73,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   public static <E extends NodeExtension> NodeLifecycle<E> start(
       GroupSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
     NodeLifecycle<E> lifecycle = new NodeLifecycle<>(extend, settings.node().scheduler());
+    NodeMemory.shortage(settings.node().storeOptions())
+        .ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
     StartPlan plan = StartPlan.of(settings);
     synchronized (lifecycle.lock) {
       NodeContext context = lifecycle.open(plan.settings()).context();

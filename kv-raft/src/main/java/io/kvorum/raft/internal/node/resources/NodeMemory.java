@@ -2,7 +2,10 @@
 package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.StoreOptions;
 import io.kvorum.store.MemoryBudget;
+import java.util.Locale;
+import java.util.Optional;
 
 /**
  * How a replica spends its memory budget, in bytes:
@@ -29,6 +32,7 @@ import io.kvorum.store.MemoryBudget;
 public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
 
+  private static final long JVM_MIB = 256;
   private static final int SMALL_SHARE = 16;
   private static final long MIN_SEGMENT_CACHE = 2L * NodeSettings.SEGMENT_BYTES;
   private static final long MAX_SEGMENT_CACHE = 8L * NodeSettings.SEGMENT_BYTES;
@@ -59,6 +63,36 @@ public record NodeMemory(
         cache,
         local,
         store - toGrow);
+  }
+
+  /** Says so if this process may need more memory than its container or machine has. */
+  public static Optional<String> shortage(StoreOptions options) {
+    if (ModuleLayer.boot().findModule("jdk.management").isEmpty()) {
+      return Optional.empty(); // the size of the machine is not known
+    }
+    return shortage(
+        MemoryBudget.machineBytes() >> 20,
+        Runtime.getRuntime().maxMemory() >> 20,
+        MemoryBudget.of(options) >> 20);
+  }
+
+  /* The rule of docs/operating.md. */
+  static Optional<String> shortage(long machineMib, long heapMib, long budgetMib) {
+    long neededMib = heapMib + budgetMib + budgetMib / 4 + JVM_MIB;
+    if (neededMib <= machineMib) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        String.format(
+            Locale.ROOT,
+            "this container or machine has %d MiB, but the process may need %d MiB: a heap of %d"
+                + " MiB, 1.25 times the memoryBudget of %d MiB, and %d MiB for the JVM. The system"
+                + " may kill it; add memory, or lower -Xmx or memoryBudget",
+            machineMib,
+            neededMib,
+            heapMib,
+            budgetMib,
+            JVM_MIB));
   }
 
   private static long segmentCache(long budget) {
