@@ -26,7 +26,7 @@ class DiskErrorTest {
   @ValueSource(strings = {"en", "de"})
   @Timeout(60)
   void aFullDiskIsRecognisedInEveryLanguage(String language) throws Exception {
-    assumeTrue(Files.exists(Path.of("/dev/full")));
+    assumeTrue(Files.exists(Path.of("/dev/full")), "Linux: /dev/full");
     ProcessBuilder child =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -118,7 +118,7 @@ final class CheckTest {
     assertThat(tree(data)).isEqualTo(before);
 
     Path manifest =
-        find(data, path -> path.toString().matches(".*/checkpoint-[0-9_]+/MANIFEST")).get(0);
+        find(data, path -> path.toUri().getPath().matches(".*/checkpoint-[0-9_]+/MANIFEST")).get(0);
     flip(manifest, 30);
     Run broken = Run.of("check", data.toString());
     assertThat(broken.out()).contains(": broken: " + manifest + " is damaged").contains("sound");
@@ -188,7 +188,12 @@ final class CheckTest {
   private static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.walk(from)) {
       for (Path file : files.toList()) {
-        Files.copy(file, to.resolve(from.relativize(file).toString()));
+        Path copy = to.resolve(from.relativize(file).toString());
+        if (file.endsWith("LOCK")) {
+          Files.createFile(copy); // Windows lets nobody else open it
+        } else {
+          Files.copy(file, copy);
+        }
       }
     }
   }

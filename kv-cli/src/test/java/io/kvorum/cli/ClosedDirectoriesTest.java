@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Other users reach no data, even in directories that were there before and are open to them. */
 @Tag("slow")
 @Timeout(300)
-@DisabledOnOs(OS.WINDOWS)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "Linux: file modes")
 final class ClosedDirectoriesTest {
 
   private static final byte[] SECRET = "a secret value".getBytes(UTF_8);

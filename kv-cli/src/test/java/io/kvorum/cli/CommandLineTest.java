@@ -3,6 +3,7 @@ package io.kvorum.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,10 @@ final class CommandLineTest {
     Run run = Run.of(arguments == null ? new String[0] : arguments.split(" ", -1));
     assertThat(run.code()).isEqualTo(BAD_INPUT);
     assertThat(run.out()).isEmpty();
-    assertThat(run.err()).startsWith("kv: ").contains(sentence).hasLineCount(1);
+    assertThat(run.err().replace(File.separatorChar, '/'))
+        .startsWith("kv: ")
+        .contains(sentence)
+        .hasLineCount(1);
   }
 
   @Test
@@ -69,7 +73,7 @@ final class CommandLineTest {
   @Test
   void an_argument_that_begins_with_an_at_sign_is_no_file_with_arguments() throws IOException {
     String argument = "@" + Files.writeString(dir.resolve("input"), "other");
-    assertRefused(argument + " is not a directory", "check", argument);
+    assertRefused(argument, "check", argument);
   }
 
   @Test

@@ -46,7 +46,7 @@ final class OutputTest {
 
   @Test
   void output_that_does_not_fit_on_the_disk_is_a_failure() throws Exception {
-    assumeTrue(FULL.exists());
+    assumeTrue(FULL.exists(), "Linux: /dev/full");
     assertFails("--help");
     assertFails("get", "--dir", data, "a");
     assertFails("get", "--dir", data, "--raw", "a");

@@ -19,8 +19,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** What one run of the command said. */
+/** What one run of the command said. Its lines end in a line feed on every system. */
 record Run(int code, String out, String err) {
+
+  Run {
+    out = out.replace(System.lineSeparator(), "\n");
+    err = err.replace(System.lineSeparator(), "\n");
+  }
 
   /** In this process. */
   static Run of(String... arguments) {

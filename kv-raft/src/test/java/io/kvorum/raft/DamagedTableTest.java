@@ -20,6 +20,9 @@ import java.util.Comparator;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A group of one cannot repair a table file; the damage never passes for a sound backup. */
@@ -32,6 +35,10 @@ final class DamagedTableTest {
   @TempDir Path dir;
 
   @Test
+  @DisabledIfEnvironmentVariable(
+      named = "KVORUM_WINE",
+      matches = "true",
+      disabledReason = "links: under Wine they are copies")
   void aDamagedTableKeepsItsHash() throws IOException {
     try (KvNode node = start()) {
       Path table = fill(node);
@@ -59,6 +66,7 @@ final class DamagedTableTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links: a symbolic one needs a special right")
   void aCheckpointThatCannotBeOpenedIsNotCalledDamaged() throws IOException {
     try (KvNode node = start()) {
       node.kv().put(KEY, KEY);

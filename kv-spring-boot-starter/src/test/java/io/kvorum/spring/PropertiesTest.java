@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -172,6 +173,11 @@ class PropertiesTest {
   @Test
   void aSpaceAfterTheDirectoryCountsOnlyIfAReplicaLiesThere(@TempDir Path dir) throws IOException {
     Map<String, Object> typed = Map.of("KVORUM_DATA_DIR", dir.resolve("kv") + " ");
+    if (OS.WINDOWS.isCurrentOs()) { // no name ends in a space there
+      assertThatThrownBy(() -> bind("id: n1", typed))
+          .hasStackTraceContaining("kv \": it is not a valid path");
+      return;
+    }
     assertThat(bind("id: n1", typed).dataDir()).isEqualTo(dir.resolve("kv"));
 
     Files.createFile(Files.createDirectory(dir.resolve("kv ")).resolve("IDENTITY"));

@@ -27,7 +27,7 @@ import org.springframework.context.annotation.Profile;
 /** SIGTERM ends a service that is still starting. Each wait here would last for minutes. */
 @Tag("slow")
 @Timeout(240)
-@DisabledOnOs(OS.WINDOWS)
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "signals: SIGTERM")
 class SigtermTest {
 
   private static final String WAITING = "the start is waiting";

@@ -12,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A ZIP file system stands in for Windows: it opens no directory, and has no links. */
@@ -49,6 +50,10 @@ class PlatformTest {
   }
 
   @Test
+  @DisabledIfEnvironmentVariable(
+      named = "KVORUM_WINE",
+      matches = "true",
+      disabledReason = "links: under Wine they are copies")
   void anAliasOnWindowsIsAHardLink() throws IOException {
     Path file = Files.writeString(dir.resolve("file"), "content");
     Path alias = dir.resolve("alias");

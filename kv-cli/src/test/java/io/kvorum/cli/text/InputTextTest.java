@@ -20,7 +20,9 @@ final class InputTextTest {
   /** A secret is passed like this, as /dev/stdin or by a shell's process substitution. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 20_000})
-  @EnabledOnOs({OS.LINUX, OS.MAC})
+  @EnabledOnOs(
+      value = {OS.LINUX, OS.MAC},
+      disabledReason = "Linux: mkfifo")
   void aPipeIsReadLikeAFile(int lines, @TempDir Path folder) throws Exception {
     Path pipe = folder.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();

@@ -168,7 +168,7 @@ public interface MistakeContract extends StoreSuite {
   }
 
   @Test
-  @DisabledOnOs(OS.WINDOWS)
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links: a symbolic one needs a special right")
   default void aCheckpointNeedsAPlaceThatCanBeMade() throws IOException {
     Path dangling = Files.createSymbolicLink(scratch().resolve("link"), Path.of("nowhere"));
     Path kept = Files.createDirectory(scratch().resolve("taken.tmp")).resolve("of the caller");

@@ -69,7 +69,7 @@ class EngineFailureTest {
   @ValueSource(strings = {"direct write", "sync", "flush"})
   void aFullDiskThatABackgroundFlushMetStopsItThoughThereIsRoomAgain(String next)
       throws IOException {
-    assumeTrue(Files.exists(Path.of("/dev/full")), "/dev/full is missing");
+    assumeTrue(Files.exists(Path.of("/dev/full")), "Linux: /dev/full");
     Path generation = dir.resolve("gen-000001");
     StoreOptions small =
         StoreOptions.defaults().withMaxValueBytes(VALUE_BYTES).withMemoryBudget(12 << 20);
@@ -117,7 +117,7 @@ class EngineFailureTest {
   /** What only the memory of the old content has is not worth a flush, and no failure of one. */
   @Test
   void aRestoreDoesNotWriteWhatItReplaces() throws IOException {
-    assumeTrue(Files.exists(Path.of("/dev/full")), "/dev/full is missing");
+    assumeTrue(Files.exists(Path.of("/dev/full")), "Linux: /dev/full");
     ByteArrayOutputStream stream = new ByteArrayOutputStream();
     try (RocksMvccStore source =
         RocksMvccStore.open(dir.resolve("source"), StoreOptions.defaults())) {
@@ -143,7 +143,7 @@ class EngineFailureTest {
 
   /** The engine begins a new log, which is the device, and writes until it notices. */
   private void stopsAt(String device, SyncMode mode, String message) throws IOException {
-    assumeTrue(Files.exists(Path.of(device)), device + " is missing");
+    assumeTrue(Files.exists(Path.of(device)), "Linux: " + device);
     Path generation = dir.resolve("gen-000001");
     FailStop failStop = new FailStop(generation);
     Engine engine =

@@ -84,7 +84,7 @@ final class RocksMistakeTest {
 
   /** The directory can be made; the paths of the files in it are longer than Linux allows. */
   @Test
-  @EnabledOnOs(OS.LINUX)
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: its limit on paths")
   void aCheckpointThatFailsInItsDirectoryStopsNothing() throws IOException {
     int longest = 4_095;
     Path parent = dir.toAbsolutePath();

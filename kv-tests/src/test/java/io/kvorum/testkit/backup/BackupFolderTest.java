@@ -315,7 +315,9 @@ class BackupFolderTest {
 
   /** Opening a named pipe blocks until it has a reader. */
   @Test
-  @EnabledOnOs({OS.LINUX, OS.MAC})
+  @EnabledOnOs(
+      value = {OS.LINUX, OS.MAC},
+      disabledReason = "Linux: mkfifo")
   void aDiskThatHangsIsAProblemAndTheAgeGrows() throws Exception {
     Path pipe = folder.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();

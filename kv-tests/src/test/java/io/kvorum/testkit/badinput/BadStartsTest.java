@@ -143,7 +143,13 @@ final class BadStartsTest {
   @TestFactory
   Stream<DynamicTest> starts() {
     Map<String, String> placeholders =
-        Map.of(folder.toString(), "DIR", String.valueOf(taken.getLocalPort()), "PORT");
+        Map.of(
+            folder.toString(),
+            "DIR",
+            String.valueOf(taken.getLocalPort()),
+            "PORT",
+            "in use: bind" /* Windows */,
+            "in use");
     return new BadInputTable("Starting a replica", placeholders)
         .tests(
             Stream.of(settings(), places(), entries()).flatMap(List::stream).toList(),

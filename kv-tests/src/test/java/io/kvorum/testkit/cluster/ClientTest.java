@@ -396,7 +396,7 @@ class ClientTest {
 
   /** The first address of the name is that of a member that has stopped. */
   @Test
-  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: several loopback addresses")
   @Simulated(false)
   void itNeedsNoRocksDbAndTakesANameWithManyAddresses() throws Exception {
     int port = FreePorts.choose(1).get(0);

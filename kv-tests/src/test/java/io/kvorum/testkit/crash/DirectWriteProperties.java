@@ -12,6 +12,7 @@ import io.kvorum.store.memory.InMemoryMvccStore;
 import io.kvorum.testkit.powerloss.CrashState;
 import io.kvorum.testkit.powerloss.DirectoryModel;
 import io.kvorum.testkit.powerloss.RecordedRun;
+import io.kvorum.testkit.powerloss.Recorder;
 import io.kvorum.testkit.powerloss.Recording;
 import io.kvorum.testkit.powerloss.Survivors;
 import java.nio.file.Files;
@@ -31,9 +32,12 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.RandomDistribution;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.BeforeProperty;
+import net.jqwik.api.lifecycle.LifecycleContext;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.SkipExecutionHook;
 import net.jqwik.api.statistics.Statistics;
 
 /**
@@ -41,12 +45,24 @@ import net.jqwik.api.statistics.Statistics;
  * makes the writes on RocksDB while its system calls are recorded. Its files are then rebuilt as of
  * a crash point, without bytes that no fsync had covered, and opened.
  */
+@AddLifecycleHook(DirectWriteProperties.NeedsRecorder.class)
 final class DirectWriteProperties {
 
   private static final String LOST_IN_EVERY_MODE = "a direct write was lost in every mode";
 
   /** A loss of power after so many percent of the recorded events of the writes. */
   record Crash(int percent, Survivors survivors, DirectoryModel directories) {}
+
+  /** jqwik counts a failed assumption before a property as an error, which is right only in CI. */
+  static final class NeedsRecorder implements SkipExecutionHook {
+    @Override
+    public SkipResult shouldBeSkipped(LifecycleContext context) {
+      return Recorder.unavailableReason()
+          .filter(reason -> !"required".equals(System.getProperty("kvorum.prerequisites")))
+          .map(SkipResult::skip)
+          .orElseGet(SkipResult::doNotSkip);
+    }
+  }
 
   @BeforeProperty
   void recorderIsAvailable() {

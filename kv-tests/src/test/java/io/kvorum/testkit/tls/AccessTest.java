@@ -66,7 +66,7 @@ import org.slf4j.LoggerFactory;
 /** What certificates of the group's authority may do. Replica i and client i are at 127.0.0.i. */
 @Timeout(300)
 @Tag("slow")
-@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: several loopback addresses")
 class AccessTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Files as openssl and keytool write them, whole and damaged. */
 @Timeout(300)
 @Tag("slow")
-@EnabledOnOs(value = OS.LINUX, disabledReason = "needs sh and OpenSSL")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "program: sh and OpenSSL")
 class IssuedFilesTest {
 
   private static final List<String> KINDS =

@@ -32,6 +32,8 @@ import javax.net.ssl.TrustManager;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** PEM files as people save them are read, and those that cannot be used are refused by name. */
@@ -253,6 +255,7 @@ class PemFilesTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links: a symbolic one needs a special right")
   void changedFilesAreReadAgain() throws IOException {
     Path versions = folder.resolve("versions");
     TlsFiles first = AUTHORITY.files(versions.resolve("1"), HOST);

@@ -58,7 +58,7 @@ class StrangersTest {
 
   @BeforeAll
   static void start() {
-    assumeTrue(System.getProperty("os.name").equals("Linux"), "has one loopback address alone");
+    assumeTrue(System.getProperty("os.name").equals("Linux"), "Linux: several loopback addresses");
     List<Integer> ports = FreePorts.choose(3);
     for (int i = 1; i <= 3; i++) {
       String host = "127.0.0." + i;

@@ -79,7 +79,7 @@ final class LookupCostsTest {
 
   @Test
   void aThreadsWaitForACoreIsNotItsSleep() throws InterruptedException {
-    assumeTrue(Files.exists(Path.of("/proc/thread-self/schedstat")));
+    assumeTrue(Files.exists(Path.of("/proc/thread-self/schedstat")), "Linux: /proc");
     long begun = System.nanoTime();
     long before = CoreWaits.nanos();
     Thread.sleep(50);

@@ -23,6 +23,7 @@ import java.util.Properties;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
@@ -103,6 +104,10 @@ final class RocksBehaviourTest {
 
   /** The links of a checkpoint show the database's own files, also those that it has deleted. */
   @Test
+  @DisabledIfEnvironmentVariable(
+      named = "KVORUM_WINE",
+      matches = "true",
+      disabledReason = "links: under Wine they are copies")
   void aTableFileNeverChanges() throws Exception {
     Map<Path, byte[]> linked = new HashMap<>();
     try (Database db = open(SyncMode.NOSYNC)) {

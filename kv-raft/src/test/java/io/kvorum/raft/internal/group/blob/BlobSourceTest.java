@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A blob is read wherever it is, and mended where it was missing or damaged. */
@@ -116,6 +118,7 @@ final class BlobSourceTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "links: a symbolic one needs a special right")
   void aPartThatCannotBeOpenedIsNeitherDamagedNorLost() throws IOException {
     Path file = folder.resolve("a").resolve(PART.sha256());
     Files.createSymbolicLink(file, file); // the open fails, as with too many open files
