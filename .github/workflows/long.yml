@@ -55,4 +55,5 @@ jobs:
           path: |
             **/target/surefire-reports/
             target/long/
+            target/hosts/
           if-no-files-found: ignore
