@@ -4,5 +4,6 @@ COPY samples/spring-boot/target/notes-1.jar /app/notes-1.jar
 COPY kv-cli/target/kv.jar /app/kv.jar
 COPY samples/kubernetes/archive.sh /app/archive.sh
 RUN sh /app/archive.sh
+ENV MALLOC_ARENA_MAX=1
 USER 1000
 CMD ["java", "-XX:SharedArchiveFile=/app/notes.jsa", "-jar", "/app/notes/notes-1.jar"]

@@ -137,6 +137,8 @@ spec:
           envFrom:
             - secretRef: {name: kv-bucket}
           env:
+            - name: MALLOC_ARENA_MAX # with more, glibc keeps memory that the cache has freed
+              value: "1"
             - name: CLUSTER
               valueFrom: {configMapKeyRef: {name: kv-cluster, key: name}}
             - name: FOUNDING # true only for the first start

@@ -35,6 +35,7 @@ spec:
                 [ $? = 1 ] # not done
               fi
           env:
+            - {name: MALLOC_ARENA_MAX, value: "1"}
             - {name: POD, value: "@POD@"}
             - {name: CLUSTER, value: "@CLUSTER@"}
             - name: NAMESPACE

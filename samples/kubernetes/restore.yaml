@@ -31,6 +31,7 @@ spec:
           envFrom:
             - secretRef: {name: kv-bucket}
           env:
+            - {name: MALLOC_ARENA_MAX, value: "1"}
             - {name: POD, value: "@POD@"}
             - {name: CLUSTER, value: "@CLUSTER@"}
             - {name: TIME, value: "@TIME@"}

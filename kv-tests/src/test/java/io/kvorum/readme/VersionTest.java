@@ -18,8 +18,7 @@ class VersionTest {
   @CsvSource({
     "README.md, kv-raft</artifactId>\\s*<version>, revision",
     "README.md, slf4j-simple</artifactId>\\s*<version>, slf4j.version",
-    "docs/reference/platforms.md, kv-raft</artifactId>\\s*<version>, revision",
-    "docs/reference/platforms.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
+    "docs/installing.md, kv-raft</artifactId>\\s*<version>, revision",
     "docs/installing.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
     "docs/guide/spring-boot.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
     "docs/tutorial.md, spring-boot-starter-parent</artifactId>\\s*<version>, spring.boot.version",
