@@ -213,15 +213,19 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
     assertThat(load("people", header + "1;Ann;12 345;1\n2;Bo;16:9;1\n3;;5 pm;1").err())
         .doesNotContain("stored text");
     String saved = header + "1;Ann;12345;2\n2;;04:09:00 PM;2\n3;Cy;5 pm;2\n4;Di;1;2";
-    Run run = load("people", saved);
-    assertThat(run.code()).isZero();
-    assertThat(run.err().lines().filter(line -> line.contains("stored text")))
+    assertThat(load("people --dry-run", saved).err().lines())
+        .filteredOn(line -> line.contains("stored text"))
         .satisfiesExactly(
             line ->
                 assertThat(line)
                     .contains("line 2:", "12 345", "12345", "2 stored texts of field phone"),
             line ->
                 assertThat(line).contains("line 3:", "Bo", "null", "1 stored text of field name"));
+    Run run = load("people", saved);
+    assertThat(run.code()).isZero();
+    assertThat(run.out() + run.err())
+        .contains("line 2:", "2 stored texts of field phone", "1 stored text of field name")
+        .doesNotContain("\"12 345\"", "\"12345\"", "\"Bo\"", "becomes");
     assertThat(people.get(1L)).isEqualTo(new Person(1, "Ann", "12345", 2));
     assertThat(load("people", saved).err()).doesNotContain("stored text");
   }

@@ -90,7 +90,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
         plan.finish();
         notices.sentences(source.name(), "the table's fields").forEach(this::say);
         if (errors == 0) {
-          replaced.sentences().forEach(this::say);
+          replaced.sentences(isDryRun).forEach(this::say);
         }
         if (plan.added() > 0 && TableOptions.hasExpiringRows(to, table)) {
           say(

@@ -48,16 +48,20 @@ final class ReplacedTexts {
     }
   }
 
-  /** One for each column. */
-  List<String> sentences() {
+  /**
+   * One for each column.
+   *
+   * @param showsValues false if the output may end in a log, because a text may be a secret
+   */
+  List<String> sentences(boolean showsValues) {
     return tallies.entrySet().stream()
-        .map(each -> sentence(each.getKey(), each.getValue()))
+        .map(each -> sentence(each.getKey(), each.getValue(), showsValues))
         .toList();
   }
 
-  private static String sentence(String field, Tally tally) {
+  private static String sentence(String field, Tally tally, boolean showsValues) {
     return tally.place.describe(
-        tally.change
+        (showsValues ? tally.change : "a stored text is replaced")
             + "; in all, the file changes "
             + Shown.count(tally.count, "stored text")
             + " of field "
