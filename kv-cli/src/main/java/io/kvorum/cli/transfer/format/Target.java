@@ -15,8 +15,10 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 
 /** The file of an export, which gets its name only when it is whole; or standard output. */
 public final class Target {
@@ -72,6 +74,9 @@ public final class Target {
       T done;
       try (OutputStream out = Files.newOutputStream(unfinished)) {
         done = writing.writeTo(out);
+      }
+      try (FileChannel written = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
+        written.force(true); // or a power loss could leave the name on a part of the file
       }
       Files.move(unfinished, target);
       return done;
