@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,6 +16,8 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -202,6 +205,43 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
         .contains("line 2: took an empty cell for null");
     assertThat(load(0, "--from postgres", "id\ttext\n1\t\"a\"\n").err())
         .contains("line 2: kept the double quotes");
+  }
+
+  enum Plan {
+    FREE,
+    PAID
+  }
+
+  record Account(long id, @Nullable UUID token, @Nullable List<Plan> plans) {}
+
+  @Test
+  void sixteenBytesFillAUuidAndEnumsInArraysMayHaveAnyCase() throws IOException {
+    var accounts = Table.builder("accounts", Account.class, "id", Long.class).open(kv);
+    UUID token = UUID.fromString("00ff5c0a-0009-4000-8000-00000000002c");
+    String hex = "00FF5C0A00094000800000000000002C";
+    Path file = dir.resolve("accounts");
+    String load = "tables import accounts " + file + " --from ";
+    Map<String, String> files =
+        Map.of(
+            "postgres", "id,token,plans\n1,\\x" + hex + ",\"{paid,FREE}\"\n2,,\n",
+            "mysql", "id\ttoken\tplans\n1\t0x" + hex + "\t[\"paid\", \"FREE\"]\n2\tNULL\tNULL\n",
+            "sqlite",
+                "[{\"id\":1,\"token\":\"X'"
+                    + hex
+                    + "'\",\"plans\":[\"paid\",\"FREE\"]},"
+                    + "{\"id\":2,\"token\":\"NULL\"}]");
+    for (Map.Entry<String, String> each : files.entrySet()) {
+      Files.writeString(file, each.getValue());
+      run(0, load + each.getKey());
+      assertThat(accounts.entries().map(KvEntry::getValue).stream())
+          .containsExactly(
+              new Account(1, token, List.of(Plan.PAID, Plan.FREE)), new Account(2, null, null));
+      accounts.entries().removeAll();
+    }
+    Files.writeString(file, "id,token,plans\n1,\\x" + hex + "00,{}\n2,,{gold}\n");
+    assertThat(run(2, load + "postgres").err()).contains("not a valid UUID", "one of FREE, PAID");
+    Files.writeString(file, "id\ttoken\n1\t\u00ff234567890123456\n", ISO_8859_1);
+    assertThat(run(2, load + "mysql").err()).contains("with hex()");
   }
 
   record Word(String text) {}

@@ -53,6 +53,7 @@ public record Description(
    *     {@code enum} or {@code record}
    * @param fields those of a nested record, or of the records in a collection
    * @param constants those of an enum
+   * @param elementConstants those of the enum in a collection
    * @param defaultJson the value in rows that lack the field; null if there is no default
    */
   public record Field(
@@ -61,6 +62,7 @@ public record Description(
       String type,
       List<Field> fields,
       List<String> constants,
+      List<String> elementConstants,
       @Nullable String defaultJson) {}
 
   /**

@@ -78,6 +78,15 @@ public record Column(List<Description.Field> path) {
     return field().type().startsWith("List<") || field().type().startsWith("Set<");
   }
 
+  /** The type of the innermost elements of its lists and sets; without those, its own type. */
+  public String elementType() {
+    String type = field().type();
+    while (type.startsWith("List<") || type.startsWith("Set<")) {
+      type = type.substring(type.indexOf('<') + 1, type.length() - 1);
+    }
+    return type;
+  }
+
   public boolean isWhole() {
     return WHOLE.contains(field().type());
   }

@@ -47,17 +47,16 @@ record CellValues(String key, NumberText numbers, TimeText times) {
     } else if (type.equalsIgnoreCase("boolean")) {
       return TRUE.matcher(text).matches() ? "true" : FALSE.matcher(text).matches() ? "false" : text;
     }
-    return constant(column, text);
+    return constant(column.field().constants(), text);
   }
 
   /** The constant of an enum that differs from the text at most in letter case; else the text. */
-  static String constant(Column column, String text) {
-    if (column.field().constants().contains(text)) {
+  static String constant(List<String> constants, String text) {
+    if (constants.contains(text)) {
       return text;
     }
-    List<String> constants =
-        column.field().constants().stream().filter(text::equalsIgnoreCase).toList();
-    return constants.size() == 1 ? constants.get(0) : text;
+    List<String> alike = constants.stream().filter(text::equalsIgnoreCase).toList();
+    return alike.size() == 1 ? alike.get(0) : text;
   }
 
   /**

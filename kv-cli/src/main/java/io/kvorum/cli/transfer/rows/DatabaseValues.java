@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Place;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -25,6 +27,11 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
   private static final Pattern SHORT_OFFSET = Pattern.compile("[-+]\\d\\d$");
 
   private static final Pattern SQLITE_BLOB = Pattern.compile("X'(.*)'");
+  private static final Pattern UUID_IN_HEX =
+      Pattern.compile(
+          "(?:0x|\\\\x|X')?(\\p{XDigit}{8})"
+              + "(\\p{XDigit}{4})".repeat(3)
+              + "(\\p{XDigit}{12})'?");
 
   /**
    * @param value the text of a cell, or a tree of JSON
@@ -36,9 +43,31 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
       notices.add(
           place, "stored empty bytes; --binary-as-hex writes null alike, but hex() does not");
     }
-    return value instanceof String text && column.field().type().equals("enum")
-        ? CellValues.constant(column, text)
-        : read(column.field().type(), value);
+    Description.Field field = column.field();
+    Object read = read(field.type(), value);
+    if (!column.elementType().equals("enum")) {
+      return read;
+    } else if (!column.isCollection()) {
+      return constants(field.constants(), read);
+    }
+    return constants(field.elementConstants(), read instanceof String text ? json(text) : read);
+  }
+
+  private static @Nullable Object constants(List<String> constants, @Nullable Object value) {
+    if (value instanceof List<?> list) {
+      List<@Nullable Object> elements = new ArrayList<>(list.size());
+      list.forEach(element -> elements.add(constants(constants, element)));
+      return elements;
+    }
+    return value instanceof String text ? CellValues.constant(constants, text) : value;
+  }
+
+  private static Object json(String text) {
+    try {
+      return Json.parse(text) instanceof List<?> list ? list : text;
+    } catch (IllegalArgumentException malformed) {
+      return text; // the table refuses it
+    }
   }
 
   private @Nullable Object read(String type, @Nullable Object value) {
@@ -90,11 +119,23 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
             default -> text;
           };
       case "byte[]" -> bytes(text);
+      case "UUID" -> uuid(text);
       case "Duration" -> IntervalText.asDuration(text);
       case "Period" -> IntervalText.asPeriod(text);
       case "OffsetTime" -> SHORT_OFFSET.matcher(text).replaceFirst("$0:00");
       default -> TimeText.TYPES.contains(type) ? times.readSql(text, type) : text;
     };
+  }
+
+  /* A column of 16 bytes is exported as any other bytes. */
+  private @Nullable String uuid(String text) {
+    Matcher hex = UUID_IN_HEX.matcher(text);
+    if (hex.matches()) {
+      return hex.replaceFirst("$1-$2-$3-$4-$5");
+    } else if (InputText.isUndecoded(text)) {
+      throw notHex();
+    }
+    return from == Database.SQLITE && text.equals("NULL") ? null : text;
   }
 
   private @Nullable String bytes(String text) {

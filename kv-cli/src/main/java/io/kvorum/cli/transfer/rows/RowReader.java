@@ -35,9 +35,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +52,7 @@ final class RowReader implements Source.Content {
   private static final int ROOM_BESIDE = 1 << 20;
 
   private final Description table;
+  private final KeyColumns key;
   private final Source source;
   private final String file;
   private final RowOptions options;
@@ -70,6 +73,7 @@ final class RowReader implements Source.Content {
       Notices notices,
       Consumer<InputRow> visitor) {
     this.table = table;
+    this.key = new KeyColumns(table);
     this.source = source;
     this.file = source.name();
     this.options = options;
@@ -80,8 +84,10 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readCsv(BufferedReader text) throws IOException {
+    Predicate<List<String>> isHeader =
+        headerTest(test -> CsvHeader.locate(source.text(), file, new Notices(), test).isPresent());
     CsvHeader.Line header =
-        CsvHeader.locate(text, file, notices, this::isHeader).orElseThrow(this::noHeader);
+        CsvHeader.locate(text, file, notices, isHeader).orElseThrow(this::noHeader);
     useHeader(header.place(), header.names());
     Place first = new Place(file, header.place().line() + 1);
     CsvRows.Limit limit =
@@ -200,11 +206,13 @@ final class RowReader implements Source.Content {
     if (options.from != null) {
       throw new InvalidInputException(
           file + " is a workbook, which " + options.from + " does not write; leave out --from");
-    } else if (!SheetBody.find(
+    }
+    String wanted = "the column " + table.keyField();
+    if (!SheetBody.find(
         archive,
         notices,
-        this::isHeader,
-        "the column " + table.keyField(),
+        headerTest(test -> SheetBody.find(archive, new Notices(), test, wanted, body -> {})),
+        wanted,
         body -> readSheet(body, archive.epoch(), progress))) {
       throw noHeader();
     }
@@ -299,23 +307,48 @@ final class RowReader implements Source.Content {
         new TimeText(options.dateOrder, options.zone));
   }
 
+  /** Tells whether the file has a line that passes a test. */
+  private interface Search {
+    boolean finds(Predicate<List<String>> test) throws IOException;
+  }
+
+  /* Labels above the header, or on another sheet, may look like the short names of a key. */
+  private Predicate<List<String>> headerTest(Search search) throws IOException {
+    return !key.isComposite() || search.finds(this::hasFullNames)
+        ? this::namesKey
+        : cells -> namesKey(cells) || (isWide(cells) && !key.byShortName(cells, false).isEmpty());
+  }
+
   /* A title may be the name of the key, so one column alone is no header of a wider table. */
-  private boolean isHeader(List<String> cells) {
+  private boolean namesKey(List<String> cells) {
+    return isWide(cells) && columnsOf(cells).anyMatch(key::contains);
+  }
+
+  private boolean isWide(List<String> cells) {
     return cells.stream().filter(cell -> !cell.isBlank()).count()
-            >= Math.min(2, table.fields().size())
-        && cells.stream()
-            .map(cell -> Column.named(cell, table))
-            .anyMatch(
-                column -> column != null && column.path().get(0).name().equals(table.keyField()));
+        >= Math.min(2, table.fields().size());
+  }
+
+  /* The values of a row may be names of fields, too, and a database writes no labels. */
+  private boolean hasFullNames(List<String> cells) {
+    return namesKey(cells)
+        && columnsOf(cells).distinct().count() > 1
+        && (options.from == null || columnsOf(cells).anyMatch(column -> column.path().size() > 1));
+  }
+
+  private Stream<Column> columnsOf(List<String> cells) {
+    return cells.stream().flatMap(cell -> Stream.ofNullable(Column.named(cell, table)));
   }
 
   private InvalidInputException noHeader() {
     return new InvalidInputException(
         Shown.sentence(
             file
-                + ": the header is missing: add a first line that names the primary key "
-                + table.keyField()
-                + " and the other columns; "
+                + (key.isComposite()
+                    ? ": no header names all parts of the primary key; "
+                    : ": the header is missing: add a first line that names the primary key "
+                        + table.keyField()
+                        + " and the other columns; ")
                 + fieldList()));
   }
 
@@ -323,7 +356,8 @@ final class RowReader implements Source.Content {
     return "the fields of "
         + table
         + " are "
-        + table.fields().stream().map(Description.Field::name).collect(Collectors.joining(", "));
+        + table.fields().stream().map(Description.Field::name).collect(Collectors.joining(", "))
+        + (key.isComposite() ? "; the columns of its key are " + key.partNames() : "");
   }
 
   private void useHeader(Place place, List<String> header) {
@@ -342,9 +376,10 @@ final class RowReader implements Source.Content {
   private void useNames(Place place, List<String> given) {
     names = given;
     columns.clear();
+    Map<String, Column> parts = key.byShortName(given, options.ignoresUnknown);
     for (int i = 0; i < given.size(); i++) {
       String name = given.get(i);
-      Column column = Column.named(name, table);
+      Column column = parts.containsKey(name) ? parts.get(name) : Column.named(name, table);
       if (column != null) {
         if (columns.values().stream().anyMatch(column::overlaps)) {
           throw place.refused(Shown.sentence("field " + column + " is given twice; keep one"));
@@ -370,6 +405,9 @@ final class RowReader implements Source.Content {
                     IntStream.range(1, column.path().size())
                         .mapToObj(depth -> new Column(column.path().subList(0, depth))))
             .distinct()
+            // A database writes no blank rows, so its nulls in a key are values.
+            .filter(
+                outer -> options.from == null || outer.path().size() > 1 || !key.contains(outer))
             .sorted(Comparator.comparingInt(outer -> -outer.path().size()))
             .toList();
   }
@@ -403,7 +441,7 @@ final class RowReader implements Source.Content {
     // A database's raw bytes get the advice to export hex.
     if (cell != null
         && InputText.isUndecoded(cell)
-        && !(column.isBytes() && options.from != null)) {
+        && !((column.isBytes() || column.field().type().equals("UUID")) && options.from != null)) {
       row.refuse(new FieldException(column.toString(), Place.UNDECODED));
     }
     try {

@@ -187,7 +187,12 @@ public final class Shape {
         field.javaType(),
         field.describeFields(),
         List.copyOf(field.constants),
+        field.element == null ? List.of() : field.element.innermostConstants(),
         field.hasDefault ? Json.text(field.defaultValue) : null);
+  }
+
+  private List<String> innermostConstants() {
+    return element == null ? List.copyOf(constants) : element.innermostConstants();
   }
 
   /** The type with that of its elements, such as {@code Map<String, Long>}. */

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.rows;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.cli.transfer.format.Column;
+import io.kvorum.records.internal.Description;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The columns of a primary key. A database knows the parts of a composite key by their short names,
+ * such as {@code number} for {@code id.number}. A field of the row wins over a short name.
+ */
+final class KeyColumns {
+
+  private static final Set<String> PRIMITIVE =
+      Set.of("boolean", "byte", "short", "int", "long", "float", "double");
+
+  private final Description table;
+  private final Column key;
+
+  /** Empty for a simple key. */
+  private final List<Column> parts;
+
+  KeyColumns(Description table) {
+    this.table = table;
+    key = requireNonNull(Column.named(requireNonNull(table.keyField()), table));
+    parts =
+        key.field().fields().stream().map(part -> new Column(List.of(key.field(), part))).toList();
+  }
+
+  boolean isComposite() {
+    return !parts.isEmpty();
+  }
+
+  /** Whether a column holds the key or a part of it. */
+  boolean contains(Column column) {
+    return key.overlaps(column);
+  }
+
+  /** The fields of a row, with the parts of a composite key in its place. */
+  List<Column> flatRow() {
+    return table.fields().stream()
+        .map(field -> new Column(List.of(field)))
+        .flatMap(column -> (isComposite() && column.equals(key) ? parts : List.of(column)).stream())
+        .toList();
+  }
+
+  /** The shortest name by which an import finds a column of {@link #flatRow}. */
+  String nameOf(Column column) {
+    String name = column.field().name();
+    return Column.named(name, table) == null ? name : column.toString();
+  }
+
+  /**
+   * The parts that a header gives by their short names; none unless they complete the key.
+   *
+   * @param ignoresUnknown whether short names are skipped if the other columns make a valid key
+   */
+  Map<String, Column> byShortName(List<String> header, boolean ignoresUnknown) {
+    List<Column> named =
+        header.stream().map(name -> Column.named(name, table)).filter(Objects::nonNull).toList();
+    List<Column> open =
+        parts.stream().filter(part -> named.stream().noneMatch(part::overlaps)).toList();
+    if (ignoresUnknown
+        && open.size() < parts.size()
+        && open.stream().noneMatch(part -> PRIMITIVE.contains(part.field().type()))) {
+      return Map.of();
+    }
+    Map<String, Column> found = new HashMap<>();
+    for (String name : header) {
+      Column part = Column.named(key + "." + name, table);
+      if (part != null && open.contains(part) && Column.named(name, table) == null) {
+        found.put(name, part);
+      }
+    }
+    return found.values().containsAll(open) ? found : Map.of();
+  }
+
+  /** The full names of the parts, for a message. */
+  String partNames() {
+    return parts.stream().map(Column::toString).collect(Collectors.joining(", "));
+  }
+}
