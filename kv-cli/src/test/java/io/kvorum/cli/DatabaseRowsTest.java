@@ -39,7 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Awkward values go into real databases, and come out by each documented export. Texts go in as
- * hex, so that no escape of this test can undo a mistake of the import.
+ * hex, so that no escape of this test can undo a mistake of the import. For PostgreSQL, they also
+ * take the way back.
  */
 @Tag("slow")
 @Timeout(600)
@@ -119,7 +120,7 @@ final class DatabaseRowsTest extends OneNodeFixture {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSS", Locale.ROOT);
 
   private static final int ROWS = 400 * Integer.getInteger("kvorum.effort", 1);
-  private static final long SEED =
+  static final long SEED =
       "random".equals(System.getProperty("kvorum.seed"))
           ? new Random().nextLong()
           : Long.getLong("kvorum.seed", 1);
@@ -163,6 +164,106 @@ final class DatabaseRowsTest extends OneNodeFixture {
           samples, psql.query(zone + "select to_json(samples) from samples", "-At"), "postgres");
       assertArrives(
           others, psql.query(zone + "select to_json(others) from others", "-At"), "postgres");
+    }
+  }
+
+  record LinkKey(long sampleId, String tag) {}
+
+  record Link(LinkKey id, @Nullable List<Plan> plans) {}
+
+  @Test
+  void aSchemaOfPostgresComesInAndGoesOutUnchanged(@TempDir Path dir) throws Exception {
+    Function<String, String> text = each -> "convert_from('\\x" + hex(each) + "', 'UTF8')";
+    try (DatabasePrograms psql = DatabasePrograms.postgres(dir)) {
+      psql.query(
+          "create type plan as enum ('FREE', 'PAID');"
+              + create("text", "bytea", "boolean", "text", "uuid", "timestamp", "timestamptz")
+              + inserts(rows(id -> sample(id, this::text)), text, "'\\x%s'", "+00")
+              + "alter table samples alter plan type plan using upper(plan)::plan;"
+              + "create table others (id bigint, tags text[], grid int[], chunks bytea[], flags bool[],"
+              + " moments timestamptz[], era date, closes timetz, pause interval, term interval, document jsonb);"
+              + rows(this::ofPostgres).stream().map(row -> insert(row, text)).collect(joining())
+              + "alter table others drop document;"
+              + "alter table others add document text[];"
+              + "create table links (sample_id bigint, tag text, plans plan[], primary key (sample_id, tag));"
+              + "insert into links select id / 9, concat(first_text, id), array[plan] from samples;");
+      Table.builder("samples", Sample.class, "id", Long.class).open(kv);
+      Table.builder("others", OfPostgres.class, "id", Long.class).open(kv);
+      Table.builder("links", Link.class, "id", LinkKey.class).open(kv);
+      for (String table : List.of("samples", "others", "links")) {
+        assertReturns(psql, table, dir);
+      }
+    }
+  }
+
+  @Test
+  void everyTypeGoesOutToPostgresAndComesInUnchanged(@TempDir Path dir) throws Exception {
+    List<EveryType> rows = EveryType.rows(random, ROWS, 1_000);
+    rows.forEach(Table.builder("own", EveryType.class, "id", EveryType.Key.class).open(kv)::insert);
+    Path file = dir.resolve("own.csv");
+    run(0, "tables export --to postgres own " + file);
+    try (DatabasePrograms psql = DatabasePrograms.postgres(dir)) {
+      psql.query(
+          ("create table every (" + EveryType.COLUMNS + ");\n")
+              + ("\\copy every from '" + file + "' (format csv, header match)"));
+      Table<EveryType.Key, EveryType> back =
+          Table.builder("every", EveryType.class, "id", EveryType.Key.class).open(kv);
+      assertReturns(psql, "every", dir);
+      PostgresExportTest.assertSameRows(back, rows);
+    }
+  }
+
+  record Limits(long id, BigDecimal amount, Instant paid, Duration pause, Period term) {}
+
+  @Test
+  void postgresTakesTheLastValuesThatTheExportAccepts(@TempDir Path dir) throws Exception {
+    Duration time = Duration.ofNanos(1_000).multipliedBy(Long.MAX_VALUE);
+    Table.builder("limits", Limits.class, "id", Long.class)
+        .open(kv)
+        .insertAll(
+            List.of(
+                new Limits(
+                    1,
+                    new BigDecimal("9e131071"),
+                    Instant.parse("+294276-12-31T23:59:59.999999499Z"),
+                    time.plusDays(Integer.MAX_VALUE),
+                    Period.ofMonths(Integer.MAX_VALUE)),
+                new Limits(
+                    2,
+                    new BigDecimal("1e-16383"),
+                    Instant.parse("-4713-11-24T00:00:00Z"),
+                    time.negated().plusDays(Integer.MIN_VALUE),
+                    Period.ofMonths(Integer.MIN_VALUE))));
+    Path file = dir.resolve("limits.csv");
+    run(0, "tables export --to postgres limits " + file);
+    try (DatabasePrograms psql = DatabasePrograms.postgres(dir)) {
+      psql.query(
+          "create table limits (id int, amount numeric, paid timestamptz, pause interval, term interval);\n"
+              + ("\\copy limits from '" + file + "' (format csv, header)"));
+      assertThat(psql.query("select count(*) from limits", "-At")).hasContent("2");
+    }
+  }
+
+  /** Moves a table of PostgreSQL in and out again, with psql's COPY and with that of the server. */
+  private void assertReturns(DatabasePrograms psql, String table, Path dir) throws Exception {
+    Path in =
+        psql.query(
+            "set timezone = 'Europe/Amsterdam';\n\\copy "
+                + table
+                + " to stdout (format csv, header)");
+    run(0, "tables import --from postgres " + table + " " + in);
+    Path out = dir.resolve(table + ".csv");
+    run(0, "tables export --to postgres " + table + " " + out);
+    for (String copy : List.of("\\copy", "copy")) {
+      Path counts =
+          psql.query(
+              ("create temporary table back (like " + table + " including all);\n")
+                  + (copy + " back from '" + out + "' (format csv, header);\n")
+                  + "select count(*) from back;"
+                  + ("table back except table " + table + ";")
+                  + ("table " + table + " except table back;"),
+              "-At");
+      assertThat(counts).as("%s of %s", copy, table).hasContent(String.valueOf(ROWS));
     }
   }
 

@@ -31,7 +31,8 @@
  * io.kvorum.cli.transfer.rows.TextCell}. An import reads the file once into an {@link
  * io.kvorum.cli.transfer.rows.ImportPlan}, and writes that only if it has no errors. With {@code
  * --from}, cells follow the rules of a database instead: see {@link
- * io.kvorum.cli.transfer.rows.DatabaseCells}.
+ * io.kvorum.cli.transfer.rows.DatabaseCells}. {@code --to postgres} is the inverse: see {@link
+ * io.kvorum.cli.transfer.rows.PostgresOutput}.
  */
 @NullMarked
 package io.kvorum.cli.transfer;

@@ -148,7 +148,12 @@ public final class CsvRows implements CsvFile.Rows {
     while (peek() != END) {
       if (peek() == QUOTE) {
         skip();
-        if (peek() != QUOTE) {
+        if (peek() == '\\' && syntax.isExact() && !syntax.hasEscapes()) {
+          if (takesEndMarker(text)) {
+            continue;
+          }
+          break;
+        } else if (peek() != QUOTE) {
           boolean unused = skipSpaces();
           if (isCellEnd(peek())) {
             return new Cell(text.toString(), true, false);
@@ -161,6 +166,20 @@ public final class CsvRows implements CsvFile.Rows {
     throw row.refused(
         "a quoted cell is malformed: it must end with a quote, and each quote inside"
             + " it must be doubled");
+  }
+
+  /* A file for psql interrupts the quotes of a cell around a line that is only \. */
+  private boolean takesEndMarker(StringBuilder text) throws IOException {
+    take(text, "");
+    if (peek() != '.') {
+      return false;
+    }
+    take(text, "");
+    if (peek() != QUOTE) {
+      return false;
+    }
+    skip();
+    return true;
   }
 
   private boolean skipSpaces() throws IOException {

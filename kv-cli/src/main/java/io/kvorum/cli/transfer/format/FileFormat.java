@@ -35,6 +35,11 @@ public enum FileFormat {
     return named == null ? of(file) : named;
   }
 
+  /** Whether a file of this name may hold CSV, because the name implies no other format. */
+  public static boolean admitsCsv(String file) {
+    return of(file) == CSV || (of(file) == JSON && !isJson(file));
+  }
+
   /** Whether the name of a file says that it holds JSON. */
   static boolean isJson(String file) {
     return JSON_NAME.matcher(file).matches();

@@ -6,6 +6,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.data.MomentOptions;
 import io.kvorum.cli.data.TableOptions;
+import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
@@ -46,13 +47,28 @@ public final class ExportRowsCommand implements Callable<Integer> {
       description = "json, csv, tsv or xlsx (default: by the file's extension)")
   private @Nullable FileFormat format;
 
+  @Option(
+      names = "--to",
+      paramLabel = "DATABASE",
+      description = "postgres: write CSV for its COPY (format csv, header), not for a spreadsheet")
+  private @Nullable Destination to;
+
   @Parameters(index = "1", paramLabel = "FILE", description = "the new file; - for standard output")
   private String file = "";
+
+  private enum Destination {
+    POSTGRES
+  }
 
   private record Result(long rows, long expiring, List<String> warnings) {}
 
   @Override
   public Integer call() {
+    if (to != null && (format == null ? !FileFormat.admitsCsv(file) : format != FileFormat.CSV)) {
+      throw new InvalidInputException(
+          "--to postgres writes only CSV; "
+              + (format == null ? "end the file's name with .csv" : "leave out --format"));
+    }
     Target target = new Target(file, common.json);
     OptionalLong past = moment.timestamp();
     return common.run(
@@ -90,7 +106,10 @@ public final class ExportRowsCommand implements Callable<Integer> {
 
   private Result write(Rows table, MvccCursor cursor, OutputStream out) throws IOException {
     RowOutput output =
-        RowOutput.of(FileFormat.of(file, format, common.terminal()), table.description(), out);
+        to == Destination.POSTGRES
+            ? new PostgresOutput(table.description(), out)
+            : RowOutput.of(
+                FileFormat.of(file, format, common.terminal()), table.description(), out);
     long rows = 0;
     long expiring = 0;
     try (Progress progress = new Progress("exporting", "rows", -1)) {

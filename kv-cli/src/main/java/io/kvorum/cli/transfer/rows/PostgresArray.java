@@ -3,17 +3,22 @@ package io.kvorum.cli.transfer.rows;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads an array as PostgreSQL writes it, such as <code>{a,"b c",NULL}</code>. */
+/** Reads and writes an array of PostgreSQL, such as <code>{a,"b c",NULL}</code>. */
 final class PostgresArray {
 
   private static final int MAX_DIMENSIONS = 6;
 
   /** An array that does not begin at 1 has its bounds before it. */
   private static final Pattern START = Pattern.compile("(?:(?:\\[-?\\d+:-?\\d+]){1,6}=)?\\{");
+
+  /** An element that needs no quotes. */
+  private static final Pattern PLAIN = Pattern.compile("(?!(?i:null)$)[-+.:\\w]+");
 
   private final String text;
   private int at;
@@ -37,6 +42,53 @@ final class PostgresArray {
     List<@Nullable Object> elements = array.elements(1);
     array.require(array.at == text.length());
     return elements;
+  }
+
+  /**
+   * The text of a list, whose elements are nulls, lists or values for the printer.
+   *
+   * @param dimensions how deeply its type nests lists
+   * @throws IllegalArgumentException with the reason, if no array has the list's shape
+   */
+  static String print(List<?> list, int dimensions, Function<Object, String> printer) {
+    if (!list.isEmpty() && (dimensions > MAX_DIMENSIONS || !isRectangular(list, dimensions))) {
+      throw new IllegalArgumentException(
+          "is no array: inner lists must have one length, must not be empty or null, and may"
+              + " form at most "
+              + MAX_DIMENSIONS
+              + " dimensions");
+    }
+    return print(list, printer);
+  }
+
+  private static boolean isRectangular(List<?> list, int dimensions) {
+    List<?> level = list;
+    for (int depth = 1; depth < dimensions; depth++) {
+      int length = level.get(0) instanceof List<?> first ? first.size() : 0;
+      List<@Nullable Object> below = new ArrayList<>();
+      for (Object element : level) {
+        if (length == 0 || !(element instanceof List<?> inner) || inner.size() != length) {
+          return false;
+        }
+        below.addAll(inner);
+      }
+      level = below;
+    }
+    return true;
+  }
+
+  private static String print(@Nullable Object element, Function<Object, String> printer) {
+    if (element instanceof List<?> list) {
+      return list.stream()
+          .map(each -> print(each, printer))
+          .collect(Collectors.joining(",", "{", "}"));
+    } else if (element == null) {
+      return "NULL";
+    }
+    String text = printer.apply(element);
+    return PLAIN.matcher(text).matches()
+        ? text
+        : '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
   }
 
   /* Follows an opening brace. */
