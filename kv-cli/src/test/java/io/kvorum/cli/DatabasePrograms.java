@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kvorum.testkit.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The programs of one database, from Debian's packages. A server lives in the given folder, and
- * listens only on a socket in it.
+ * listens on a socket in it. PostgreSQL also has a port of the loopback address, for JDBC.
  */
 final class DatabasePrograms implements AutoCloseable {
 
@@ -28,17 +29,23 @@ final class DatabasePrograms implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final Path dir;
+
+  /** The client, with only the options that lead it to this server and away from any settings. */
+  private final List<String> plainClient;
+
   private final List<String> client;
   private @Nullable Process server;
+  private int port;
 
-  private DatabasePrograms(Path dir, String... client) {
+  private DatabasePrograms(Path dir, List<String> plainClient, String... options) {
     this.dir = dir;
-    this.client = List.of(client);
+    this.plainClient = plainClient;
+    this.client = Stream.concat(plainClient.stream(), Stream.of(options)).toList();
   }
 
   static DatabasePrograms sqlite(Path dir) {
     return new DatabasePrograms(
-        dir, program("sqlite3"), "-init", "/dev/null", "-bail", dir.resolve("db").toString());
+        dir, List.of(program("sqlite3"), "-init", "/dev/null"), "-bail", "shop.db");
   }
 
   static DatabasePrograms mariadb(Path dir) throws IOException, InterruptedException {
@@ -46,9 +53,7 @@ final class DatabasePrograms implements AutoCloseable {
     DatabasePrograms programs =
         new DatabasePrograms(
             dir,
-            program("mariadb"),
-            "--no-defaults",
-            socket,
+            List.of(program("mariadb"), "--no-defaults", socket),
             "--default-character-set=utf8mb4",
             "shop");
     Files.createDirectories(dir.resolve("data/shop"));
@@ -80,18 +85,16 @@ final class DatabasePrograms implements AutoCloseable {
           dir,
           dir.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("postgres"));
     }
+    int port = FreePorts.choose(1).get(0);
     DatabasePrograms programs =
         new DatabasePrograms(
             dir,
-            bin + "/psql",
-            "-Xq",
+            List.of(bin + "/psql", "-X", "-h", dir.toString(), "-p" + port, "-U", "postgres"),
+            "-q",
             "-vON_ERROR_STOP=1",
-            "-h",
-            dir.toString(),
-            "-U",
-            "postgres",
             "-d",
             "dbname=postgres client_encoding=UTF8");
+    programs.port = port;
     programs.succeed(
         unprivileged(
             bin + "/initdb",
@@ -108,7 +111,21 @@ final class DatabasePrograms implements AutoCloseable {
         "",
         "log");
     return programs.serve(
-        unprivileged(bin + "/postgres", "-D", "data", "-k", dir.toString(), "-h", "", "-F"));
+        unprivileged(
+            bin + "/postgres",
+            "-D",
+            "data",
+            "-k",
+            dir.toString(),
+            "-h",
+            "127.0.0.1",
+            "-p" + port,
+            "-F"));
+  }
+
+  /** That of PostgreSQL. */
+  String jdbcUrl() {
+    return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=postgres";
   }
 
   /* PostgreSQL refuses to run as root. */
@@ -157,6 +174,16 @@ final class DatabasePrograms implements AutoCloseable {
     command.addAll(List.of(options));
     succeed(command, sql, "output");
     return dir.resolve("output");
+  }
+
+  /** Runs a command of the manual in a shell, in which the client's name means this server. */
+  void shell(String command) throws IOException, InterruptedException {
+    String function =
+        Path.of(plainClient.get(0)).getFileName()
+            + "() { '"
+            + String.join("' '", plainClient)
+            + "' \"$@\"; }\n";
+    succeed(List.of("sh", "-ec", function + command), "", "output");
   }
 
   private void succeed(List<String> command, String input, String output)

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * The code of the guides and the reference, and where it comes from. A page's code is a part of a
- * class of this package or of the starter's tests, which a test runs:
+ * class of this package or of the tests of the starter or the command, which a test runs:
  *
  * <pre>
  *   in the page                                    in the class
@@ -27,9 +27,11 @@ import java.util.stream.Stream;
 final class GuideSnippets {
 
   private static final Path DOCS = Path.of("..", "docs");
-  private static final Path CLASSES = Path.of("src/test/java/io/kvorum/guide");
-  private static final Path SPRING_CLASSES =
-      Path.of("../kv-spring-boot-starter/src/test/java/io/kvorum/spring");
+  private static final List<Path> CLASSES =
+      List.of(
+          Path.of("src/test/java/io/kvorum/guide"),
+          Path.of("../kv-spring-boot-starter/src/test/java/io/kvorum/spring"),
+          Path.of("../kv-cli/src/test/java/io/kvorum/cli"));
   private static final Pattern BLOCK =
       Pattern.compile("(?:<!-- code: (\\w+) (\\w+) -->\n)?```java\n(.*?)```\n", Pattern.DOTALL);
 
@@ -75,7 +77,12 @@ final class GuideSnippets {
   static String code(String source) throws IOException {
     String[] names = source.split(" ", -1);
     String name = names[0] + ".java";
-    Path file = (Files.exists(CLASSES.resolve(name)) ? CLASSES : SPRING_CLASSES).resolve(name);
+    Path file =
+        CLASSES.stream()
+            .map(folder -> folder.resolve(name))
+            .filter(Files::exists)
+            .findFirst()
+            .orElseThrow(() -> new AssertionError("there is no class " + names[0]));
     Map<String, String> parts = new HashMap<>(Regions.of(file, "javadoc")); // serve a page, too
     parts.putAll(Regions.of(file, "guide"));
     String part = parts.get(names[1]);
