@@ -183,7 +183,7 @@ final class DatabaseRowsTest extends OneNodeFixture {
               + "create table others (id bigint, tags text[], grid int[], chunks bytea[], flags bool[],"
               + " moments timestamptz[], era date, closes timetz, pause interval, term interval, document jsonb);"
               + rows(this::ofPostgres).stream().map(row -> insert(row, text)).collect(joining())
-              + "alter table others drop document;"
+              + "alter table others drop document;" // a list of texts returns as an array
               + "alter table others add document text[];"
               + "create table links (sample_id bigint, tag text, plans plan[], primary key (sample_id, tag));"
               + "insert into links select id / 9, concat(first_text, id), array[plan] from samples;");
