@@ -134,6 +134,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   }
 
   @Override
+  public ClassLoader classLoader() {
+    return StoreInternals.of(kv).classLoader();
+  }
+
+  @Override
   public StoreInternals target() {
     return StoreInternals.of(kv).target();
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -47,7 +49,7 @@ final class MirrorThreads {
             IDLE_MILLIS,
             TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
-            task -> daemon(task, "kvorum-mirror"));
+            Daemons.factory("kvorum-mirror", StoreInternals.of(kv).classLoader()));
     loaders.allowCoreThreadTimeOut(true);
     this.questions =
         TIMER.scheduleWithFixedDelay(
@@ -131,16 +133,11 @@ final class MirrorThreads {
 
   private static ScheduledThreadPoolExecutor newTimer() {
     ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(1, task -> daemon(task, "kvorum-mirror-timer"));
+        new ScheduledThreadPoolExecutor(
+            1, Daemons.factory("kvorum-mirror-timer", Daemons.OWN_LOADER));
     timer.setKeepAliveTime(IDLE_MILLIS, TimeUnit.MILLISECONDS);
     timer.allowCoreThreadTimeOut(true);
     timer.setRemoveOnCancelPolicy(true);
     return timer;
-  }
-
-  private static Thread daemon(Runnable task, String name) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
-    return thread;
   }
 }

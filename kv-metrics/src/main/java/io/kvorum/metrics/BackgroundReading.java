@@ -2,6 +2,7 @@
 package io.kvorum.metrics;
 
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.StackReserve;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -20,6 +21,7 @@ final class BackgroundReading<T> {
 
   private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  private final ClassLoader loader = Daemons.callersLoader(BackgroundReading.class);
   private final Callable<T> source;
   private final long freshNanos;
   private final boolean bridgesSlowReads;
@@ -46,9 +48,7 @@ final class BackgroundReading<T> {
     if (read == null || (read.isDone() && now - begunAt > freshNanos)) {
       previous = read != null && bridgesSlowReads ? await(read, 0) : null;
       FutureTask<T> next = new FutureTask<>(source);
-      Thread thread = new Thread(next, "kvorum-metrics");
-      thread.setDaemon(true);
-      thread.start();
+      Daemons.thread("kvorum-metrics", loader, next).start();
       read = next;
       begunAt = now;
     }

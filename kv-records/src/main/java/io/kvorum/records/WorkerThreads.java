@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.Backlog;
@@ -81,7 +82,8 @@ final class WorkerThreads {
   /** The store, or the one behind its wrapper. Of the dispatcher. */
   private @Nullable StoreInternals target;
 
-  private WorkerThreads(QueueStore queue, int count, Runner runner, Runnable onNodeEnd) {
+  private WorkerThreads(
+      QueueStore queue, int count, Runner runner, ClassLoader loader, Runnable onNodeEnd) {
     this.queue = queue;
     this.runner = runner;
     this.onNodeEnd = onNodeEnd;
@@ -89,14 +91,16 @@ final class WorkerThreads {
     backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
     dispatcher = new Thread(this::dispatch, "kvorum-queue-" + queue.name);
     dispatcher.setDaemon(false);
+    dispatcher.setContextClassLoader(loader);
     sweep = new DetailsSweep(queue);
   }
 
   /**
    * @param onNodeEnd called by the dispatcher before the threads stop because their node is closed
    */
-  static WorkerThreads start(QueueStore queue, int count, Runner runner, Runnable onNodeEnd) {
-    WorkerThreads workers = new WorkerThreads(queue, count, runner, onNodeEnd);
+  static WorkerThreads start(
+      QueueStore queue, int count, Runner runner, ClassLoader loader, Runnable onNodeEnd) {
+    WorkerThreads workers = new WorkerThreads(queue, count, runner, loader, onNodeEnd);
     try {
       for (int i = 0; i < count; i++) {
         workers.locked(workers::startThread);
@@ -172,8 +176,9 @@ final class WorkerThreads {
   // The threads of the handlers
 
   private void startThread() {
-    Thread thread = new Thread(this::work, dispatcher.getName() + "-" + ++startedThreads);
-    thread.setDaemon(true); // a handler may ignore its interrupt
+    String name = dispatcher.getName() + "-" + ++startedThreads;
+    // A daemon, because a handler may ignore its interrupt.
+    Thread thread = Daemons.thread(name, dispatcher.getContextClassLoader(), this::work);
     thread.start();
     threads.add(thread);
   }

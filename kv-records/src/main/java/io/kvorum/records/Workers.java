@@ -4,6 +4,7 @@ package io.kvorum.records;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.queue.QueueStore;
@@ -44,6 +45,7 @@ public final class Workers implements AutoCloseable {
   private final Object owner;
   private final int count;
   private final WorkerThreads.Runner runner;
+  private final ClassLoader loader;
   private final CountDownLatch stopped = new CountDownLatch(1); // counted down under the lock
   private final Object lock = new Object();
 
@@ -56,6 +58,7 @@ public final class Workers implements AutoCloseable {
     this.queue = queue;
     this.count = count;
     this.runner = runner;
+    this.loader = Daemons.callersLoader(queue.kv);
     owner = StoreInternals.of(queue.kv).owner();
   }
 
@@ -148,7 +151,7 @@ public final class Workers implements AutoCloseable {
   private void startThreads() {
     synchronized (lock) {
       if (stopped.getCount() > 0) {
-        WorkerThreads next = WorkerThreads.start(queue, count, runner, this::onNodeEnd);
+        WorkerThreads next = WorkerThreads.start(queue, count, runner, loader, this::onNodeEnd);
         generations.removeIf(earlier -> !earlier.runsHandlers());
         generations.add(next);
         awaitsNode = false;

@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
@@ -64,11 +65,15 @@ final class Holds<C> {
   Holds(ReplicatedKv kv, Lease lease) {
     this.kv = kv;
     this.lease = lease;
-    this.timer = new ScheduledThreadPoolExecutor(1, Daemons.named("kvorum-holds"));
+    this.timer =
+        new ScheduledThreadPoolExecutor(
+            1, Daemons.factory("kvorum-holds", Daemons.callersLoader(Holds.class)));
     timer.setRemoveOnCancelPolicy(true);
     timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
-    this.calls = Executors.newCachedThreadPool(Daemons.named("kvorum-holds-call"));
+    this.calls =
+        Executors.newCachedThreadPool(
+            Daemons.factory("kvorum-holds-call", Daemons.callersLoader(Holds.class)));
   }
 
   /** Creates a hold of the key; returns null if the key already has a hold. */

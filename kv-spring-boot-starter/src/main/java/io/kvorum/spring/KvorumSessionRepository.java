@@ -15,6 +15,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.spring.SessionEvents.Kind;
 import java.time.Duration;
@@ -88,7 +89,9 @@ public final class KvorumSessionRepository
   private final SplitSessions split;
   private final WholeSessions whole;
   private final ScheduledExecutorService cleaner =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("kvorum-session-clean-up"));
+      Executors.newSingleThreadScheduledExecutor(
+          Daemons.factory(
+              "kvorum-session-clean-up", Daemons.callersLoader(KvorumSessionRepository.class)));
 
   private volatile Duration timeout = MapSession.DEFAULT_MAX_INACTIVE_INTERVAL;
   private volatile SessionIdGenerator ids = UuidSessionIdGenerator.getInstance();

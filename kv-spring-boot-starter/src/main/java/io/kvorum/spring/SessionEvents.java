@@ -14,6 +14,7 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Daemons;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,7 +68,8 @@ final class SessionEvents implements AutoCloseable {
   private final ReplicatedKv kv;
   private final KvMap<UUID, String> entries;
   private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("kvorum-session-events"));
+      Executors.newSingleThreadScheduledExecutor(
+          Daemons.factory("kvorum-session-events", Daemons.callersLoader(SessionEvents.class)));
 
   /** Events up to this timestamp are published. */
   private final AtomicLong published = new AtomicLong(UNKNOWN);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -37,7 +38,9 @@ final class StartupInterrupter
   /* The hook itself must not wait: the starting thread may be the one that called System.exit. */
   private final Thread hook =
       new Thread(
-          () -> Daemons.named("kvorum-startup-interrupter").newThread(this::interruptWaits).start(),
+          () ->
+              Daemons.thread("kvorum-startup-interrupter", Daemons.OWN_LOADER, this::interruptWaits)
+                  .start(),
           "kvorum-shutdown-hook");
 
   private volatile @Nullable ApplicationContext context;

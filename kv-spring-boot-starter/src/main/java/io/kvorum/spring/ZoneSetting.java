@@ -4,6 +4,7 @@ package io.kvorum.spring;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.tools.NodeSetup;
 import java.util.concurrent.Executors;
@@ -24,7 +25,8 @@ final class ZoneSetting implements AutoCloseable {
 
   private final @Nullable String zone;
   private final ScheduledExecutorService attempts =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("kvorum-zone"));
+      Executors.newSingleThreadScheduledExecutor(
+          Daemons.factory("kvorum-zone", Daemons.callersLoader(ZoneSetting.class)));
 
   /** A blank zone counts as not set: a platform may have none to tell. */
   ZoneSetting(PropertyValues values) {

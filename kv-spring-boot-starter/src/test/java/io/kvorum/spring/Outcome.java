@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.function.Executable;
@@ -25,7 +26,7 @@ final class Outcome {
   /** Runs a call in a thread of its own. */
   static <T> FutureTask<T> elsewhere(Callable<T> call) {
     FutureTask<T> task = new FutureTask<>(call);
-    Daemons.named("another").newThread(task).start();
+    Daemons.thread("another", Daemons.OWN_LOADER, task).start();
     return task;
   }
 }

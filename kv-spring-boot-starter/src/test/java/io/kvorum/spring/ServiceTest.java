@@ -13,6 +13,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
@@ -387,7 +388,9 @@ class ServiceTest {
     @Bean
     LockProvider keepAlive(ExtensibleLockProvider ofTheStore) {
       return new KeepAliveLockProvider(
-          ofTheStore, Executors.newSingleThreadScheduledExecutor(Daemons.named("keep-alive")));
+          ofTheStore,
+          Executors.newSingleThreadScheduledExecutor(
+              Daemons.factory("keep-alive", Daemons.OWN_LOADER)));
     }
 
     @Scheduled(fixedDelay = 3_600_000)

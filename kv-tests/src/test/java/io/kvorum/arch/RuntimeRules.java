@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.junit.ArchTest;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -37,6 +38,7 @@ final class RuntimeRules {
   private enum Use {
     THREAD(
         "Thread\\.<init>",
+        "Daemons\\.(thread|factory)",
         "(Timer|ForkJoinPool|\\w*ThreadPoolExecutor|Daemon)\\.(<init>|commonPool|newBuilder)",
         "Executors\\.\\w+",
         "Cleaner\\.create",
@@ -95,7 +97,7 @@ final class RuntimeRules {
           Map.entry("api.lock.AnnouncedKey", CLOCK),
           Map.entry("api.lock.Claim", CLOCK),
           Map.entry("api.lock.LeaseRenewer", BOTH),
-          Map.entry("api.lock.Lease", THREAD),
+          Map.entry("api.internal.call.Daemons", THREAD),
           // Future.get with a timeout, over several steps.
           Map.entry("api.internal.call.AsyncCall", CLOCK),
           // A store opens without a node, and these wait for RocksDB.
@@ -196,7 +198,8 @@ final class RuntimeRules {
     JavaClass owner = access.getTargetOwner();
     if (owner.getPackageName().startsWith("io.kvorum.")
         && use != Use.SYSTEM
-        && !owner.isEquivalentTo(HostTime.class)) {
+        && !owner.isEquivalentTo(HostTime.class)
+        && !owner.isEquivalentTo(Daemons.class)) {
       return false;
     }
     return use.members.matcher(owner.getSimpleName() + "." + access.getName()).matches()

@@ -5,6 +5,7 @@ import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -33,8 +34,7 @@ public final class RetryLoop implements BackgroundTask {
 
   private RetryLoop(String name, ReplicatedKv kv, Attempt attempt) {
     this.kv = kv;
-    this.thread = new Thread(() -> run(attempt), name);
-    thread.setDaemon(true);
+    this.thread = Daemons.thread(name, Daemons.callersLoader(kv), () -> run(attempt));
   }
 
   /** Starts a loop that also ends when the store is closed. */

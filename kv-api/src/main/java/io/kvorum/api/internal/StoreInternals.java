@@ -38,6 +38,9 @@ public interface StoreInternals extends ReadCounts {
   /** An object that all stores and views of one node or client share, and no others. */
   Object owner();
 
+  /** The context class loader of the threads of its node or client; for a wrapper, its own. */
+  ClassLoader classLoader();
+
   /** Asks all nodes, and returns those whose release lacks this format of a table's schema. */
   List<String> nodesWithoutTableFormat(int format);
 

@@ -91,6 +91,13 @@ public final class WrappedStore implements StoreInternals {
   }
 
   @Override
+  public ClassLoader classLoader() {
+    return kv instanceof StoreInternals forwarded
+        ? forwarded.classLoader()
+        : kv.getClass().getClassLoader();
+  }
+
+  @Override
   public ReplicatedKv withOneDeadline() {
     return kv;
   }

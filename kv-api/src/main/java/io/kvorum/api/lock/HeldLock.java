@@ -148,8 +148,8 @@ public final class HeldLock implements Guard, AutoCloseable {
     callLater(listener);
   }
 
-  private static void callLater(Runnable listener) {
-    Lease.CALLBACKS.execute(() -> ApplicationCode.runReportingUncaught(listener::run));
+  private void callLater(Runnable listener) {
+    claim.renewer.callBack(() -> ApplicationCode.runReportingUncaught(listener::run));
   }
 
   /**
@@ -212,7 +212,7 @@ public final class HeldLock implements Guard, AutoCloseable {
       told = List.copyOf(listeners);
       listeners.clear();
     }
-    told.forEach(HeldLock::callLater);
+    told.forEach(this::callLater);
     return true;
   }
 }

@@ -27,8 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,9 +72,6 @@ public final class Lease implements AutoCloseable {
   public static final int MOST_PERMITS = LockKeys.MOST_PERMITS;
 
   private static final Duration MAX_WAIT = Duration.ofDays(366);
-
-  /** Runs the listeners and dependent actions of users, which may wait. */
-  static final Executor CALLBACKS = Executors.newCachedThreadPool(daemons("kvorum-lease-callback"));
 
   private final ReplicatedKv kv;
   private final LeaseRenewer renewer;
@@ -128,7 +123,7 @@ public final class Lease implements AutoCloseable {
 
   /** See {@link #lock}. Cancel the future to give up. */
   public CompletableFuture<HeldLock> lockAsync(String name, Duration wait) {
-    return claim(new LockRequest(name, 1, renewer.owner(), wait, Purpose.LOCK), CALLBACKS);
+    return claim(new LockRequest(name, 1, renewer.owner(), wait, Purpose.LOCK), renewer::callBack);
   }
 
   /**
@@ -278,14 +273,6 @@ public final class Lease implements AutoCloseable {
     } catch (ExecutionException e) {
       throw LeaseRenewer.cause(e.getCause());
     }
-  }
-
-  static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 
   static IllegalStateException closed() {

@@ -13,6 +13,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
 import io.kvorum.api.internal.lock.LeaseStep;
@@ -31,6 +32,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -59,6 +62,10 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final int MAX_DOUBLINGS = 8;
 
+  /** Shared by all leases of the process. */
+  private static final Executor CALLBACKS =
+      Executors.newCachedThreadPool(Daemons.factory("kvorum-lease-callback", Daemons.OWN_LOADER));
+
   // immutable after construction
   final ReplicatedKv kv;
   final Duration timeToLive;
@@ -70,6 +77,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private final @Nullable LeaseLog log;
   private final SkippedTime skipped;
   private final long tickNanos;
+  private final ClassLoader loader;
   private final ScheduledThreadPoolExecutor thread;
   private final TransactionChannel transactions;
 
@@ -100,7 +108,8 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     this.skipped = log == null ? new SkippedTime() : log.skippedTime();
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, MAX_TICK_NANOS);
-    this.thread = new ScheduledThreadPoolExecutor(1, Lease.daemons("kvorum-lease"));
+    this.loader = store.classLoader();
+    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.factory("kvorum-lease", loader));
     thread.setRemoveOnCancelPolicy(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.transactions = new TransactionChannel(this, kv, log);
@@ -165,6 +174,16 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     if (later(0, added) == null) {
       throw Lease.closed();
     }
+  }
+
+  /** Runs a user's listener or dependent action, which may wait, in another thread. */
+  void callBack(Runnable action) {
+    CALLBACKS.execute(
+        () -> {
+          try (Daemons.LoaderScope ofNode = Daemons.use(loader)) {
+            action.run();
+          }
+        });
   }
 
   /** Runs a task on the lease's thread, unless the lease has ended. */

@@ -742,6 +742,11 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
+  public ClassLoader classLoader() {
+    return threads.scheduler().classLoader();
+  }
+
+  @Override
   public boolean isClosedForGood() {
     return !mayBeRedirected.getAsBoolean() && router.group().lifecycle().isClosing();
   }

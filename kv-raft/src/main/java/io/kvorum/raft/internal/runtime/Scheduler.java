@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -48,6 +49,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
           UUID::randomUUID,
           TaskFailures.ALL,
           null,
+          null,
           () -> {});
 
   private static final int THREADS = 2;
@@ -58,6 +60,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
   private final RandomGenerator random;
   private final Supplier<UUID> uuids;
   private final TaskFailures failures;
+  private final @Nullable ClassLoader loader; // null: this scheduler belongs to no node
   private final UserThreads upkeep;
   private final boolean ownsUpkeep;
   private final Runnable end;
@@ -75,6 +78,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
         () -> new UUID(random.nextLong(), random.nextLong()),
         new TaskFailures(ticker),
         null,
+        null,
         () -> {});
   }
 
@@ -85,6 +89,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
       RandomGenerator random,
       Supplier<UUID> uuids,
       TaskFailures failures,
+      @Nullable ClassLoader loader,
       @Nullable Scheduler shared,
       Runnable end) {
     this.node = node;
@@ -93,6 +98,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
     this.random = random;
     this.uuids = uuids;
     this.failures = failures;
+    this.loader = loader;
     this.upkeep =
         shared != null
             ? shared.upkeep
@@ -104,24 +110,27 @@ public final class Scheduler implements Ticker, AutoCloseable {
 
   /**
    * The scheduler of a node or client, which closes it. {@link #SYSTEM} gives each one timer
-   * threads of its own.
+   * threads of its own. All its threads get the {@linkplain #classLoader loader} of this call.
    */
   public Scheduler open(String owner) {
     TaskFailures own = new TaskFailures(ticker);
+    ClassLoader starters = classLoader();
     if (this != SYSTEM) {
-      return new Scheduler(owner, ticker, delays, random, uuids, own, null, () -> {});
+      return new Scheduler(owner, ticker, delays, random, uuids, own, starters, null, () -> {});
     }
     ScheduledThreadPoolExecutor threads =
         new ScheduledThreadPoolExecutor(
-            THREADS, task -> thread("kvorum-" + owner + "-timer", task));
+            THREADS,
+            task -> Threads.create("kvorum-" + owner + "-timer", starters, task, failures));
     threads.setRemoveOnCancelPolicy(true);
     Delays timer = (task, nanos) -> threads.schedule(task, nanos, TimeUnit.NANOSECONDS);
-    return new Scheduler(owner, ticker, timer, random, uuids, own, null, threads::shutdownNow);
+    return new Scheduler(
+        owner, ticker, timer, random, uuids, own, starters, null, threads::shutdownNow);
   }
 
   /** A scheduler on the same threads that can be closed alone. */
   public Scheduler share() {
-    return new Scheduler(node, ticker, delays, random, uuids, failures, this, () -> {});
+    return new Scheduler(node, ticker, delays, random, uuids, failures, loader, this, () -> {});
   }
 
   @Override
@@ -165,9 +174,17 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return backoff.nanos(retries, random);
   }
 
+  /**
+   * The context class loader of new threads: that of the thread that has started the node or
+   * client, or Kvorum's own if that loader does not see Kvorum.
+   */
+  public ClassLoader classLoader() {
+    return loader != null ? loader : Daemons.callersLoader(Scheduler.class);
+  }
+
   /** A daemon thread that is not started yet. An exception that ends it is logged. */
   public Thread thread(String name, Runnable task) {
-    return Threads.create(name, task, failures);
+    return Threads.create(name, classLoader(), task, failures);
   }
 
   /** Runs a task that may block in a new thread. */

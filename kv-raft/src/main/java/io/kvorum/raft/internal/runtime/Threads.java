@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.runtime;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
@@ -30,9 +31,8 @@ final class Threads {
 
   private Threads() {}
 
-  static Thread create(String name, Runnable task, TaskFailures failures) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
+  static Thread create(String name, ClassLoader loader, Runnable task, TaskFailures failures) {
+    Thread thread = Daemons.thread(name, loader, task);
     thread.setUncaughtExceptionHandler(failures);
     return thread;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -17,7 +18,7 @@ final class Timeouts {
   private static final long IDLE_SECONDS = 5;
   private static final ScheduledThreadPoolExecutor TIMER =
       new ScheduledThreadPoolExecutor(
-          1, task -> Threads.create("kvorum-timeouts", task, TaskFailures.ALL));
+          1, task -> Threads.create("kvorum-timeouts", Daemons.OWN_LOADER, task, TaskFailures.ALL));
 
   static {
     TIMER.setRemoveOnCancelPolicy(true);

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal.call;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.StoreInternals;
+import java.util.concurrent.ThreadFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the library's threads, and chooses their context class loaders. A thread would otherwise
+ * inherit the loader of whichever caller made it start. In the common pool that is the system's
+ * loader, which does not see the classes of a Spring Boot jar or of a web application.
+ */
+public final class Daemons {
+
+  /** For a thread that the whole process shares. It must not keep an application's classes. */
+  public static final ClassLoader OWN_LOADER = Daemons.class.getClassLoader();
+
+  private Daemons() {}
+
+  /** A daemon thread that is not started yet. */
+  public static Thread thread(String name, ClassLoader loader, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    thread.setContextClassLoader(loader);
+    return thread;
+  }
+
+  /** Creates daemon threads of one name. */
+  public static ThreadFactory factory(String name, ClassLoader loader) {
+    return task -> thread(name, loader, task);
+  }
+
+  /** The calling thread's loader if it sees this class of Kvorum; otherwise that of the class. */
+  public static ClassLoader callersLoader(Class<?> library) {
+    ClassLoader callers = Thread.currentThread().getContextClassLoader();
+    return callers != null && sees(callers, library) ? callers : library.getClassLoader();
+  }
+
+  /**
+   * For a thread that runs only code which the calling thread has passed, such as a feed's handler.
+   * This is the caller's loader, unless that of the store's node sees more.
+   */
+  public static ClassLoader callersLoader(ReplicatedKv kv) {
+    ClassLoader callers = Thread.currentThread().getContextClassLoader();
+    ClassLoader ofNode = StoreInternals.of(kv).classLoader();
+    return callers == null || isAncestor(callers, ofNode) || !sees(callers, Daemons.class)
+        ? ofNode
+        : callers;
+  }
+
+  /** Sets the calling thread's loader until the result is closed. */
+  public static LoaderScope use(ClassLoader loader) {
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    if (before == loader) {
+      return () -> {};
+    }
+    thread.setContextClassLoader(loader);
+    return () -> thread.setContextClassLoader(before);
+  }
+
+  /** Gives a thread its former loader back. */
+  public interface LoaderScope extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  private static boolean sees(ClassLoader loader, Class<?> library) {
+    try {
+      return loader == library.getClassLoader()
+          || Class.forName(library.getName(), false, loader) == library;
+    } catch (ClassNotFoundException | LinkageError e) {
+      return false;
+    }
+  }
+
+  private static boolean isAncestor(ClassLoader loader, @Nullable ClassLoader of) {
+    return of != null && (of == loader || isAncestor(loader, of.getParent()));
+  }
+}
