@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -236,7 +236,8 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public Spliterator<K> spliterator() {
-      return Spliterators.spliteratorUnknownSize(iterator(), KIND | Spliterator.DISTINCT);
+      return new Items<>(
+          map.entries().stream().spliterator(), Entry::getKey, KIND | Spliterator.DISTINCT);
     }
 
     @Override
@@ -281,7 +282,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public Spliterator<V> spliterator() {
-      return Spliterators.spliteratorUnknownSize(iterator(), KIND);
+      return new Items<>(map.entries().stream().spliterator(), Entry::getValue, KIND);
     }
 
     @Override
@@ -351,7 +352,8 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
     @Override
     public Spliterator<Entry<K, V>> spliterator() {
-      return Spliterators.spliteratorUnknownSize(iterator(), KIND | Spliterator.DISTINCT);
+      return new Items<>(
+          map.entries().stream().spliterator(), WritingEntry::new, KIND | Spliterator.DISTINCT);
     }
 
     @Override
@@ -450,6 +452,26 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
       }
       Commit unused = map.removeStored(last.stored().key());
       last = null;
+    }
+  }
+
+  /** The source of a view's streams. Like that of a listing, it never splits. */
+  private record Items<E, T>(Spliterator<E> entries, Function<E, T> shown, int characteristics)
+      implements Spliterator<T> {
+    @Override
+    public boolean tryAdvance(Consumer<? super T> action) {
+      return entries.tryAdvance(entry -> action.accept(shown.apply(entry)));
+    }
+
+    @Override
+    public @Nullable Spliterator<T> trySplit() {
+      return null;
+    }
+
+    /* Stream.concat asks this in its caller's thread, which so chooses the snapshot. */
+    @Override
+    public long estimateSize() {
+      return entries.estimateSize();
     }
   }
 

@@ -2,14 +2,13 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.listing.UnsplitItems;
 import io.kvorum.api.internal.range.CallCursor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Spliterator;
-import java.util.Spliterators;
-import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 
 /**
@@ -98,18 +97,13 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
     mustReload = true;
     try (MvccCursor cursor =
         CallCursor.of(kv.openCursor(format.range(), ReadOptions.at(timestamp)))) {
-      var entries =
-          new Spliterators.AbstractSpliterator<MapChange<K, V>>(
-              Long.MAX_VALUE, Spliterator.ORDERED) {
-            @Override
-            public boolean tryAdvance(Consumer<? super MapChange<K, V>> action) {
-              boolean hasNext = advance(cursor);
-              if (hasNext) {
-                action.accept(MapChange.write(format, cursor.entry(), cursor.expireAt()));
-              }
-              return hasNext;
-            }
-          };
+      Spliterator<MapChange<K, V>> entries =
+          new UnsplitItems<>(
+              () ->
+                  advance(cursor)
+                      ? MapChange.write(format, cursor.entry(), cursor.expireAt())
+                      : null,
+              Spliterator.ORDERED);
       handler.reload(StreamSupport.stream(entries, false), timestamp);
     }
     mustReload = false;

@@ -7,6 +7,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.range.KeyQuery;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The reads with which a store serves a listing in fewer requests and less memory. */
@@ -56,6 +57,21 @@ public interface ListingReads {
   default @Nullable QueryResult query(
       KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey, ReadOptions options) {
     return null;
+  }
+
+  /** The transaction that checks the calling thread's reads with these options; null if none. */
+  default @Nullable Body callersBody(ReadOptions options) {
+    return null;
+  }
+
+  /** The running body of a transaction. */
+  interface Body {
+
+    /**
+     * Reads more of a listing whose snapshot the body has chosen. The commit checks these reads,
+     * whichever thread makes them.
+     */
+    <T extends @Nullable Object> T continueListing(Supplier<T> reads);
   }
 
   /** A snapshot that shows the newest state of some keys. */

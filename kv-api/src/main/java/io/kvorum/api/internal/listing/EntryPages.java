@@ -72,7 +72,7 @@ public final class EntryPages implements Spliterator<KeyValue> {
   public List<KeyValue> next(KeyRange range) {
     List<KeyValue> entries = new ArrayList<>();
     long bytes = 0;
-    rest = null;
+    KeyRange after = null;
     try (MvccCursor cursor =
         CallCursor.of(kv.openCursor(range, reverse, ReadOptions.at(timestamp)))) {
       while (cursor.next()) {
@@ -81,11 +81,12 @@ public final class EntryPages implements Spliterator<KeyValue> {
         bytes += bytesOf(entry);
         if ((entries.size() >= wanted || bytes >= PAGE_BYTES)
             && !FetchingCursor.hasFetchedMore(cursor)) {
-          rest = Ranges.after(range, entry.key(), reverse);
+          after = Ranges.after(range, entry.key(), reverse);
           break;
         }
       }
     }
+    rest = after;
     return entries;
   }
 

@@ -3,12 +3,11 @@ package io.kvorum.api.internal.listing;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.internal.ListingReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Spliterator;
-import java.util.Spliterators;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -116,10 +115,24 @@ public record ItemPipeline<T>(
 
   /** All items. Nothing is read before the stream is consumed. */
   public Stream<Item<T>> stream(ListingScan scan, byte @Nullable [] after) {
-    return StreamSupport.stream(
-        () -> split(open(scan, after, STREAMED_GROUPS, ListingScan::streamed), scan.time()),
-        EntryPages.KIND,
-        false);
+    return StreamSupport.stream(() -> source(scan, after), EntryPages.KIND, false);
+  }
+
+  /* The stream itself never splits, but Stream.concat may hand all of it to a pool's thread. */
+  private Spliterator<Item<T>> source(ListingScan scan, byte @Nullable [] after) {
+    ListingReads.Body body = scan.reader().callersBody();
+    // Only the body's thread can choose the snapshot, and groups choose theirs late.
+    ListingScan pinned = body != null && isGrouped ? scan.pinned() : scan;
+    Supplier<@Nullable Item<T>> items = open(pinned, after, STREAMED_GROUPS, ListingScan::streamed);
+    return new UnsplitItems<>(
+        () -> {
+          Item<T> item = body == null ? items.get() : body.continueListing(items);
+          if (item != null) {
+            scan.time().checkAtItem();
+          }
+          return item;
+        },
+        EntryPages.KIND);
   }
 
   private Supplier<@Nullable Item<T>> open(
@@ -158,25 +171,5 @@ public record ItemPipeline<T>(
       time.checkAtEntry();
     }
     return null;
-  }
-
-  private static <E> Spliterator<E> split(Supplier<@Nullable E> items, ReadDeadline time) {
-    return new Spliterators.AbstractSpliterator<>(Long.MAX_VALUE, EntryPages.KIND) {
-      @Override
-      public boolean tryAdvance(Consumer<? super E> action) {
-        E item = items.get();
-        if (item != null) {
-          time.checkAtItem();
-          action.accept(item);
-        }
-        return item != null;
-      }
-
-      /* A parallel stream would go on reading in other threads, which no transaction checks. */
-      @Override
-      public @Nullable Spliterator<E> trySplit() {
-        return null;
-      }
-    };
   }
 }

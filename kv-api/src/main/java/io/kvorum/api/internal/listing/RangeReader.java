@@ -52,6 +52,11 @@ public sealed interface RangeReader {
     return null;
   }
 
+  /** See {@link ListingReads#callersBody}. A transaction's own reader refuses other threads. */
+  default ListingReads.@Nullable Body callersBody() {
+    return null;
+  }
+
   /** The reader at a timestamp that it has reported. */
   default RangeReader at(long timestamp) {
     return this;
@@ -125,6 +130,11 @@ public sealed interface RangeReader {
               ? reads().leadingEntries(keys, at.timestamp())
               : null;
       return leading != null ? leading : entries(keys);
+    }
+
+    @Override
+    public ListingReads.@Nullable Body callersBody() {
+      return reads().callersBody(options);
     }
 
     @Override

@@ -45,6 +45,11 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
   }
 
   @Override
+  public @Nullable Body callersBody(ReadOptions options) {
+    return StoreReads.callersBody(router.storeId(), options);
+  }
+
+  @Override
   public @Nullable Narrow narrowSnapshotOf(
       KeyRange scope, List<KeyRange> keys, ReadOptions options) {
     Deadline deadline = client.check(keys.get(0), options);

@@ -5,14 +5,17 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.raft.internal.net.protocol.ReadKind;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -28,18 +31,41 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reads that a body makes through the store instead of its {@link io.kvorum.api.Transaction}.
- * They join the transaction's read set. For the body's thread; a {@link Scan} is thread-safe.
+ * They join the transaction's read set. For the body's thread, except for a {@link Scan} and the
+ * further pages of a listing.
  */
 public final class StoreReads {
 
   /** A scan whose later pages will name its timestamp. */
   private record Listing(KeyRange range, long timestamp) {}
 
+  private record Continuation(StoreId store, StoreReads reads) implements ListingReads.Body {
+    @Override
+    public <T extends @Nullable Object> T continueListing(Supplier<T> pages) {
+      if (reads.isInBodysThread() || reads.hasEnded) {
+        return pages.get();
+      }
+      Continuation outer = CONTINUED.get();
+      CONTINUED.set(this);
+      try {
+        return pages.get();
+      } finally {
+        CONTINUED.set(outer);
+      }
+    }
+  }
+
+  /** Set while a thread reads a listing of another thread's body. */
+  private static final ThreadLocal<@Nullable Continuation> CONTINUED = new ThreadLocal<>();
+
+  private final Thread bodysThread = Thread.currentThread();
   private final TransactionAttempt run;
   private final boolean isPinned;
-  private final List<ScanProgress> scans = new ArrayList<>();
+  private final Queue<ScanProgress> scans = new ConcurrentLinkedQueue<>();
+  private final Queue<byte[]> keysOfOtherThreads = new ConcurrentLinkedQueue<>();
   private final Deque<Listing> listings = new ConcurrentLinkedDeque<>(); // the newest first
   private boolean hasKeys;
+  private volatile boolean hasEnded;
 
   StoreReads(TransactionAttempt run, boolean isPinned) {
     this.run = run;
@@ -48,42 +74,58 @@ public final class StoreReads {
 
   /** Notes the read of a key if a body must check it. Returns the options to read with. */
   public static ReadOptions ofKey(StoreId store, byte[] key, ReadOptions options) {
-    TransactionAttempt run =
-        ReadKind.of(options) == ReadKind.DEFAULT ? CurrentTransaction.transactionOf(store) : null;
-    return run == null ? options : run.storeReads().read(key);
+    StoreReads reads = ofCaller(store, options);
+    return reads == null ? options : reads.read(key);
   }
 
   /** As {@link #ofKey}. Returns the keys by the options to read them with. */
   public static Map<ReadOptions, List<byte[]>> ofKeys(
       StoreId store, List<byte[]> keys, ReadOptions options) {
     if (options instanceof ReadOptions.At at) {
-      TransactionAttempt listing = CurrentTransaction.transactionOf(store);
+      StoreReads listing = ofListing(store);
       if (listing != null) {
-        listing.storeReads().readInListing(keys, at.timestamp());
+        listing.readInListing(keys, at.timestamp());
       }
     }
-    TransactionAttempt run =
-        ReadKind.of(options) == ReadKind.DEFAULT ? CurrentTransaction.transactionOf(store) : null;
-    return run == null
+    StoreReads reads = ofCaller(store, options);
+    return reads == null
         ? Map.of(options, keys)
         : keys.stream()
-            .collect(
-                Collectors.groupingBy(
-                    run.storeReads()::read, LinkedHashMap::new, Collectors.toList()));
+            .collect(Collectors.groupingBy(reads::read, LinkedHashMap::new, Collectors.toList()));
   }
 
-  /** Whether this thread runs a body on this store. */
+  /** See {@link ListingReads#callersBody}. */
+  public static ListingReads.@Nullable Body callersBody(StoreId store, ReadOptions options) {
+    StoreReads reads = ofCaller(store, options);
+    return reads == null ? null : new Continuation(store, reads);
+  }
+
+  /* Those of the body that runs in this thread, if it must check a read with these options. */
+  private static @Nullable StoreReads ofCaller(StoreId store, ReadOptions options) {
+    TransactionAttempt run =
+        ReadKind.of(options) == ReadKind.DEFAULT ? CurrentTransaction.transactionOf(store) : null;
+    return run == null ? null : run.storeReads();
+  }
+
+  /* As ofCaller, for a further page of a listing, which any thread may read. */
+  private static @Nullable StoreReads ofListing(StoreId store) {
+    Continuation continued = CONTINUED.get();
+    return continued != null && continued.store == store
+        ? continued.reads
+        : ofCaller(store, DefaultRead.OPTIONS);
+  }
+
+  /** Whether this thread reads for a body on this store. */
   public static boolean isInBody(StoreId store) {
-    return CurrentTransaction.transactionOf(store) != null;
+    return ofListing(store) != null;
   }
 
   /** Begins the read of a range; null if no body must check it. */
   public static @Nullable Scan ofRange(
       StoreId store, KeyRange range, boolean reverse, ReadOptions options) {
-    boolean mayCount =
-        ReadKind.of(options) == ReadKind.DEFAULT || options instanceof ReadOptions.At;
-    TransactionAttempt run = mayCount ? CurrentTransaction.transactionOf(store) : null;
-    return run == null || range.isEmpty() ? null : run.storeReads().scan(range, reverse, options);
+    StoreReads reads =
+        options instanceof ReadOptions.At ? ofListing(store) : ofCaller(store, options);
+    return reads == null || range.isEmpty() ? null : reads.scan(range, reverse, options);
   }
 
   private ReadOptions read(byte[] key) {
@@ -97,7 +139,11 @@ public final class StoreReads {
   private void readInListing(List<byte[]> keys, long timestamp) {
     keys.stream()
         .filter(key -> continuesListing(KeyRange.only(key), timestamp))
-        .forEach(this::read);
+        .forEach(isInBodysThread() ? this::read : keysOfOtherThreads::add);
+  }
+
+  private boolean isInBodysThread() {
+    return Thread.currentThread() == bodysThread;
   }
 
   private @Nullable Scan scan(KeyRange range, boolean reverse, ReadOptions options) {
@@ -138,6 +184,8 @@ public final class StoreReads {
 
   /** The body has ended, so it cannot depend on what its scans find from now on. */
   void end() {
+    hasEnded = true;
+    keysOfOtherThreads.forEach(this::read);
     for (ScanProgress scan : scans) {
       for (ReadRanges.Range passed : scan.passed()) {
         run.partsFor(passed.keys())
