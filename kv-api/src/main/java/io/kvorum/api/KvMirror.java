@@ -224,7 +224,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * Waits until the mirror shows a commit.
    *
    * @param commitTs the {@link Commit#timestamp} of the commit
-   * @throws UnavailableException if the mirror does not show the commit in time
+   * @throws UnavailableException if the mirror does not show the commit in time, or is closed
+   *     before it does
    */
   public void await(long commitTs, Duration timeout) {
     StackReserve.check();
@@ -238,7 +239,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
           checkReadable(); // a mirror that has never followed is refused at once
         }
         long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-        if (left <= 0) {
+        if (isClosed) {
+          checkReadable();
+          throw new UnavailableException("the mirror was closed before it had caught up", trouble);
+        } else if (left <= 0) {
           checkReadable();
           throw new UnavailableException(
               timestamp < 0
@@ -249,10 +253,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
                       + timeout,
               trouble);
         }
-        if (System.nanoTime() - nudgeAt >= 0
-            && timestamp >= 0
-            && timestamp < commitTs
-            && !isClosed) {
+        if (System.nanoTime() - nudgeAt >= 0 && timestamp >= 0 && timestamp < commitTs) {
           nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FAILED_PAUSE_MILLIS);
           threads.reach(range(), commitTs);
         }
@@ -384,6 +385,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       isClosed = true;
       threads.leave(this);
       cancelWatch();
+      notifyAll();
     }
   }
 

@@ -11,7 +11,8 @@ import java.io.InputStream;
  * <p>A read throws {@link java.io.IOException} after the stream or its node was closed, and after
  * the replica has installed a checkpoint from another replica. It also does so if no reachable node
  * has the next bytes. Open the value again then, on this or another node. A read throws {@link
- * StoreCorruptException} if the stored bytes are damaged. Use the stream from one thread at a time.
+ * StoreCorruptException} if the stored bytes are damaged. Read the stream from one thread at a
+ * time. Any thread may close it, also during a read.
  *
  * <pre>{@code
  * try (LargeValue value = kv.openStream(key)) {

@@ -2,9 +2,10 @@
 package io.kvorum.api;
 
 /**
- * Iterates over the visible keys of a range at one point in time. Use it from one thread at a time,
- * and close it. When its store closes or the content of the store is replaced, the cursor is closed
- * too, and every call except {@link #close()} throws {@link IllegalStateException}.
+ * Iterates over the visible keys of a range at one point in time. Read it from one thread at a
+ * time, and close it. Any thread may close it, also during a step. When its store closes or the
+ * content of the store is replaced, the cursor is closed too, and every call except {@link
+ * #close()} throws {@link IllegalStateException}.
  *
  * <pre>{@code
  * try (MvccCursor cursor = kv.openCursor(range)) {

@@ -26,7 +26,10 @@ final class DatabaseUsers {
   /** An open object that must be released before the database is. */
   interface Pinned {
 
-    /** Called at most once, while the database has no user. */
+    /**
+     * Called at most once, by any thread. Unless the database is being closed or replaced, another
+     * thread may be inside a call of this object, and the release must wait for that call.
+     */
     void release();
   }
 

@@ -13,6 +13,9 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
   private final LiveKeys live;
   private final long readTs;
 
+  /** Held during a step and a release, because any thread may close the cursor. */
+  private final Object stepping = new Object();
+
   private volatile boolean released;
   private byte @Nullable [] key;
   private byte @Nullable [] version;
@@ -30,14 +33,12 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
   public boolean next() {
     users.enter();
     try {
-      if (released) {
-        throw new IllegalStateException(
-            "the cursor is closed, or the store's whole content was replaced; open a new"
-                + " cursor");
+      synchronized (stepping) {
+        checkOpen();
+        version = live.next();
+        key = version == null ? null : live.key();
+        return version != null;
       }
-      version = live.next();
-      key = version == null ? null : live.key();
-      return version != null;
     } finally {
       users.exit();
     }
@@ -81,11 +82,15 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
     return VersionBytes.expireAt(standing(version));
   }
 
-  private byte[] standing(byte @Nullable [] bytes) {
+  private void checkOpen() {
     if (released) {
       throw new IllegalStateException(
           "the cursor is closed, or the store's whole content was replaced; open a new cursor");
     }
+  }
+
+  private byte[] standing(byte @Nullable [] bytes) {
+    checkOpen();
     if (bytes == null) {
       throw new IllegalStateException(
           "the cursor is not positioned on a key; call next() and check that it returns true");
@@ -95,9 +100,11 @@ final class RocksCursor implements MvccCursor, DatabaseUsers.Pinned {
 
   @Override
   public void release() {
-    released = true;
-    live.close();
-    view.close();
+    synchronized (stepping) {
+      released = true;
+      live.close();
+      view.close();
+    }
   }
 
   @Override

@@ -12,8 +12,13 @@ final class RocksRecordCursor implements RecordCursor, DatabaseUsers.Pinned {
   private final DatabaseUsers users;
   private final View view;
   private final RecordIterator records;
+
+  /** Held while the iterator is used or released, because any thread may close the cursor. */
+  private final Object stepping = new Object();
+
+  // guarded by stepping
   private boolean started;
-  private volatile boolean released;
+  private boolean released;
 
   /** For a user of the database; the view is the cursor's from here on. */
   RocksRecordCursor(DatabaseUsers users, View view, KeyRange range) {
@@ -27,12 +32,14 @@ final class RocksRecordCursor implements RecordCursor, DatabaseUsers.Pinned {
   public boolean next() {
     users.enter();
     try {
-      checkOpen();
-      if (!started) {
-        started = true;
-        return records.first();
+      synchronized (stepping) {
+        checkOpen();
+        if (!started) {
+          started = true;
+          return records.first();
+        }
+        return records.isValid() && records.next();
       }
-      return records.isValid() && records.next();
     } finally {
       users.exit();
     }
@@ -42,7 +49,9 @@ final class RocksRecordCursor implements RecordCursor, DatabaseUsers.Pinned {
   public byte[] key() {
     users.enter();
     try {
-      return StoreKeys.recordKeyOfState(here().key());
+      synchronized (stepping) {
+        return StoreKeys.recordKeyOfState(here().key());
+      }
     } finally {
       users.exit();
     }
@@ -52,7 +61,9 @@ final class RocksRecordCursor implements RecordCursor, DatabaseUsers.Pinned {
   public byte[] value() {
     users.enter();
     try {
-      return here().value();
+      synchronized (stepping) {
+        return here().value();
+      }
     } finally {
       users.exit();
     }
@@ -76,9 +87,11 @@ final class RocksRecordCursor implements RecordCursor, DatabaseUsers.Pinned {
 
   @Override
   public void release() {
-    released = true;
-    records.close();
-    view.close();
+    synchronized (stepping) {
+      released = true;
+      records.close();
+      view.close();
+    }
   }
 
   @Override

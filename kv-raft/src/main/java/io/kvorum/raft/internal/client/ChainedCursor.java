@@ -3,8 +3,7 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.internal.range.FetchingCursor;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
@@ -12,7 +11,12 @@ import java.util.function.Function;
 final class ChainedCursor implements MvccCursor, FetchingCursor {
 
   private final long ts;
-  private final Deque<MvccCursor> cursors = new ArrayDeque<>();
+
+  /** Not changed after construction, because any thread may close this cursor. */
+  private final List<MvccCursor> cursors = new ArrayList<>();
+
+  private int current;
+  private volatile boolean closed;
 
   /**
    * Opens all parts, so that each shows the state of {@code ts} however long the walk takes.
@@ -32,12 +36,11 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
 
   @Override
   public boolean next() {
-
     while (!open().next()) {
-      if (cursors.size() == 1) {
+      if (current == cursors.size() - 1) {
         return false;
       }
-      cursors.remove().close();
+      cursors.get(current++).close();
     }
     return true;
   }
@@ -48,11 +51,10 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
   }
 
   private MvccCursor open() {
-    MvccCursor cursor = cursors.peek();
-    if (cursor == null) {
+    if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
-    return cursor;
+    return cursors.get(current);
   }
 
   @Override
@@ -92,7 +94,7 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
 
   @Override
   public void close() {
+    closed = true;
     cursors.forEach(MvccCursor::close);
-    cursors.clear();
   }
 }

@@ -10,7 +10,7 @@ public final class LoadedValue extends LargeValue {
 
   private final int length;
   private final ByteArrayInputStream bytes;
-  private boolean closed;
+  private volatile boolean closed;
 
   public LoadedValue(byte[] value) {
     this.length = value.length;

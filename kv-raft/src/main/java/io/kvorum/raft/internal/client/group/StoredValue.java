@@ -10,6 +10,7 @@ import io.kvorum.fsm.interpret.UploadChecksum;
 import io.kvorum.fsm.wire.UploadState;
 import io.kvorum.raft.internal.group.blob.BlobReaders;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredValue extends LargeValue {
 
-  private static final byte[] NOTHING = {};
+  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
   /** The bytes that a record stands for. */
   interface Content {
@@ -30,11 +31,12 @@ final class StoredValue extends LargeValue {
   private final Content content;
   private final BlobReaders.Reader reader;
   private final UploadState whole;
-  private byte[] chunk = NOTHING;
-  private int at;
   private long taken;
   private int checksum;
-  private boolean closed;
+
+  // A close by any thread sets the flag, and then drops the chunk.
+  private volatile boolean closed;
+  private volatile ByteBuffer chunk = NOTHING;
 
   /**
    * @param records stands on the record of the upload, before its pieces; closed with this
@@ -57,7 +59,8 @@ final class StoredValue extends LargeValue {
 
   @Override
   public int read() throws IOException {
-    return hasChunk() ? chunk[at++] & 0xFF : -1;
+    ByteBuffer bytes = unread();
+    return bytes.hasRemaining() ? bytes.get() & 0xFF : -1;
   }
 
   @Override
@@ -66,38 +69,38 @@ final class StoredValue extends LargeValue {
     if (count == 0) {
       return 0;
     }
-    if (!hasChunk()) {
+    ByteBuffer bytes = unread();
+    if (!bytes.hasRemaining()) {
       return -1;
     }
-    int copied = Math.min(count, chunk.length - at);
-    System.arraycopy(chunk, at, into, offset, copied);
-    at += copied;
+    int copied = Math.min(count, bytes.remaining());
+    bytes.get(into, offset, copied);
     return copied;
   }
 
   @Override
   public int available() throws IOException {
     checkOpen();
-    return chunk.length - at;
+    return chunk.remaining();
   }
 
-  /** Whether there is a byte to be read; takes the next chunk if need be. */
-  private boolean hasChunk() throws IOException {
+  /** The rest of the current chunk, or else the next chunk; empty at the end of the value. */
+  private ByteBuffer unread() throws IOException {
+    ByteBuffer current = chunk; // before the check: a dropped chunk must not pass for the end
     checkOpen();
-    if (at < chunk.length) {
-      return true;
-    }
-    if (taken == whole.length()) {
-      return false;
-    }
+    return current.hasRemaining() || taken == whole.length() ? current : nextChunk();
+  }
+
+  private ByteBuffer nextChunk() throws IOException {
     StackReserve.check();
+    byte[] bytes;
     try {
       if (!records.next()) {
         throw corrupt("ends after " + taken + " of " + whole.length() + " bytes");
       }
       byte[] piece = records.value();
       checksum = UploadChecksum.next(checksum, piece);
-      chunk = content.of(piece);
+      bytes = content.of(piece);
     } catch (IllegalStateException e) {
       throw closedException(e);
     } catch (TryLaterException e) {
@@ -105,13 +108,14 @@ final class StoredValue extends LargeValue {
       throw new IOException(
           "the rest of the value is temporarily unavailable; open it again later", e);
     }
-    at = 0;
-    taken += chunk.length;
+    taken += bytes.length;
     boolean differs = taken == whole.length() && checksum != whole.checksum();
-    if (chunk.length == 0 || taken > whole.length() || differs) {
+    if (bytes.length == 0 || taken > whole.length() || differs) {
       throw corrupt("differs from the bytes that were written");
     }
-    return true;
+    ByteBuffer next = ByteBuffer.wrap(bytes);
+    chunk = next;
+    return next;
   }
 
   private void checkOpen() throws IOException {
@@ -136,7 +140,6 @@ final class StoredValue extends LargeValue {
     StackReserve.checkStep();
     closed = true;
     chunk = NOTHING;
-    at = 0;
     records.close();
     reader.close();
   }

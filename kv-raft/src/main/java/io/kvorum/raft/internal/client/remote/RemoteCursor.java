@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Walks over a range of a remote group, page by page. The member that gave the first page keeps the
- * state pinned. If that fails, any member goes on at the same timestamp, within the retention.
+ * state pinned. If that fails, any member goes on at the same timestamp, within the retention. Any
+ * thread may close the cursor, so a close touches only the volatile fields.
  */
 final class RemoteCursor implements MvccCursor, FetchingCursor {
 
@@ -95,11 +96,15 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
   }
 
   private void scan(ReadProto.Builder next, Deadline deadline) {
-    Failover.Answered answered =
-        Waiting.until(
-            deadline,
-            members.read(CallProto.Builder::setScan, next, deadline),
-            UnavailableException::new);
+    CompletableFuture<Failover.Answered> asked =
+        members.read(CallProto.Builder::setScan, next, deadline);
+    Failover.Answered answered;
+    try {
+      answered = Waiting.until(deadline, asked, UnavailableException::new);
+    } catch (UnavailableException e) {
+      var unused = asked.thenAccept(this::release); // a member allows a client only a few pins
+      throw e;
+    }
     ts = members.reached(answered.result().getTimestamp());
     pin = answered.result().getHandle() == 0 ? null : answered;
     take(answered.result());
@@ -111,7 +116,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
     if (!page.isEmpty()) {
       rest = Ranges.after(rest, page.getLast().getKey().toByteArray(), read.getReverse());
     }
-    if (!more) {
+    if (!more || closed) {
       unpin();
     }
   }
@@ -135,6 +140,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
         unpin(); // a page may be lost with its answer
       }
     }
+    checkOpen();
     scan(
         Protos.applied(ts)
             .setKeys(Protos.range(rest))
@@ -145,11 +151,17 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
         deadline);
   }
 
-  /* The member closes the pin by itself if this message is lost. */
   private void unpin() {
     Failover.Answered pinned = pin;
-    pin = null;
     if (pinned != null) {
+      pin = null;
+      release(pinned);
+    }
+  }
+
+  /* The member closes the pin by itself if this message is lost. */
+  private void release(Failover.Answered pinned) {
+    if (pinned.result().getHandle() != 0) {
       CompletableFuture<ResultProto> unused =
           members.askOne(
               pinned.member(),
@@ -161,9 +173,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
   @Override
   public boolean next() {
     StackReserve.checkStep();
-    if (closed) {
-      throw new IllegalStateException("the cursor is closed");
-    }
+    checkOpen();
     while (page.isEmpty() && more) {
       turn(ofStep.get());
     }
@@ -176,7 +186,14 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
     return !page.isEmpty();
   }
 
+  private void checkOpen() {
+    if (closed) {
+      throw new IllegalStateException("the cursor is closed");
+    }
+  }
+
   private EntryProto now() {
+    checkOpen();
     EntryProto entry = current;
     if (entry == null) {
       throw new IllegalStateException("the cursor is not positioned on a key");
@@ -228,8 +245,6 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
   public void close() {
     StackReserve.checkStep();
     closed = true;
-    page.clear();
-    current = null;
     unpin();
   }
 }

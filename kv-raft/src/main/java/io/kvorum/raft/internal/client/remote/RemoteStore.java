@@ -243,6 +243,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
     private KeyRange rest;
     private @Nullable KeyValue current;
     private boolean ended;
+    private volatile boolean closed;
 
     Records(KeyRange range, int pageSize, Supplier<Deadline> ofPage) {
       this.rest = range;
@@ -262,6 +263,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
 
     @Override
     public boolean next() {
+      checkOpen();
       if (page.isEmpty() && !ended) {
         turn(ofPage.get());
       }
@@ -269,7 +271,14 @@ final class RemoteStore implements StoreReader, ReadAhead {
       return current != null;
     }
 
+    private void checkOpen() {
+      if (closed) {
+        throw new IllegalStateException("the cursor is closed");
+      }
+    }
+
     private byte[] of(Function<KeyValue, byte[]> part) {
+      checkOpen();
       KeyValue record = current;
       if (record == null) {
         throw new IllegalStateException("the cursor is not positioned on a record");
@@ -289,9 +298,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
 
     @Override
     public void close() {
-      ended = true;
-      page.clear();
-      current = null;
+      closed = true;
     }
   }
 }

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.contract;
+
+import static io.kvorum.testkit.contract.EveryStore.bytes;
+import static io.kvorum.testkit.contract.EveryStore.inThread;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvMirror;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.testkit.GeneratedValue;
+import io.kvorum.testkit.Seeds;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A read that a close or an interrupt breaks off gives right data or throws, and leaks nothing. */
+@Timeout(300)
+@Tag("slow")
+@Tag("gate")
+final class BrokenOffReadsTest {
+
+  private static final int KEYS = 3_000;
+  private static final KeyRange RANGE = KeyRange.prefix(bytes("m/"));
+  private static final int RACES = 20 * Integer.getInteger("kvorum.effort", 1);
+
+  @TempDir static Path folder;
+  private static EveryStore stores;
+
+  private final Random random = new Random(Seeds.of(BrokenOffReadsTest.class));
+
+  @BeforeAll
+  static void start() {
+    stores = new EveryStore(folder);
+  }
+
+  @AfterAll
+  static void stop() {
+    stores.close();
+  }
+
+  private static void fill(ReplicatedKv kv) {
+    kv.write(
+        IntStream.range(4_500, 4_500 + KEYS)
+            .mapToObj(i -> Mutation.put(bytes("m/" + i), bytes("m/" + i)))
+            .toList());
+  }
+
+  /* The close comes within the given time, which is about that of the read. */
+  private void race(Runnable close, long nanos, ThrowingCallable read, Class<?> refusal) {
+    long delay = random.nextLong(nanos);
+    CompletableFuture<?> closed =
+        inThread(
+            () -> {
+              LockSupport.parkNanos(delay);
+              close.run();
+            });
+    Throwable thrown = catchThrowable(read);
+    closed.join();
+    if (thrown != null) {
+      assertThat(thrown).isInstanceOf(refusal).hasMessageContaining("closed");
+    }
+  }
+
+  @Test
+  void aCursorThatAnotherThreadClosesDoesNotEndEarly() {
+    stores.forEach(
+        kv -> {
+          fill(kv);
+          for (int i = 0; i < 5 * RACES; i++) {
+            MvccCursor cursor = kv.openCursor(RANGE);
+            race(
+                cursor::close,
+                TimeUnit.MILLISECONDS.toNanos(3),
+                () -> {
+                  int keys = 0;
+                  for (; cursor.next(); keys++) {
+                    assertThat(cursor.value()).isEqualTo(bytes("m/" + (4_500 + keys)));
+                  }
+                  assertThat(keys).isEqualTo(KEYS);
+                },
+                IllegalStateException.class);
+          }
+        });
+  }
+
+  @Test
+  void norDoesALargeValue() {
+    GeneratedValue large = new GeneratedValue(1, 17 << 20);
+    stores.forEach(
+        kv -> {
+          kv.putStream(bytes("large"), large.stream());
+          for (int i = 0; i < RACES; i++) {
+            LargeValue value = requireNonNull(kv.openStream(bytes("large")));
+            race(
+                value::close,
+                TimeUnit.MILLISECONDS.toNanos(30),
+                () -> large.check(value),
+                IOException.class);
+          }
+        });
+  }
+
+  @Test
+  void anIteratorDoesNotEndEarlyAfterAnInterrupt() {
+    ReplicatedKv kv = stores.client.kv();
+    fill(kv);
+    Iterator<KeyValue> entries = kv.entries(RANGE).stream().iterator();
+    entries.next();
+
+    Thread.currentThread().interrupt();
+    Throwable first = catchThrowable(() -> entries.forEachRemaining(any -> {}));
+    assertThat(Thread.interrupted()).isTrue();
+
+    assertThat(first).isInstanceOf(UnavailableException.class);
+    assertThatThrownBy(entries::hasNext).isInstanceOf(IllegalStateException.class).hasCause(first);
+  }
+
+  @Test
+  void interruptedOpensOfCursorsDoNotUseUpThoseOfAClient() {
+    ReplicatedKv kv = stores.client.kv().withTimeout(Duration.ofSeconds(5));
+    fill(kv);
+    AtomicInteger interrupted = new AtomicInteger();
+    while (interrupted.get() < 300) { // each of three nodes allows a client 64
+      Thread.currentThread().interrupt();
+      if (catchThrowable(() -> kv.openCursor(RANGE).close()) != null) {
+        interrupted.incrementAndGet();
+      }
+      assertThat(Thread.interrupted()).isTrue();
+      kv.get(bytes("m/4500")); // paces the opens
+    }
+
+    try (MvccCursor cursor = kv.openCursor(RANGE)) {
+      assertThat(cursor.next()).isTrue();
+    }
+  }
+
+  @Test
+  void aCloseEndsTheWaitForAMirror() {
+    KvMirror<String, String> mirror =
+        stores.client.kv().map("n/", Codec.utf8(), Codec.utf8()).mirror(10, Duration.ofMinutes(1));
+    CompletableFuture<?> waiting = inThread(() -> mirror.await(Long.MAX_VALUE, Duration.ofDays(1)));
+
+    mirror.close();
+
+    await().until(waiting::isDone);
+    assertThatThrownBy(waiting::join).hasCauseInstanceOf(UnavailableException.class);
+  }
+}
