@@ -291,6 +291,7 @@ public final class KvNode implements AutoCloseable {
    * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another group, or the
    *     store is {@link KvGroups#FIRST sharded}
    * @throws io.kvorum.api.StoreLockedException if another backup is being written to the folder
+   * @throws io.kvorum.api.CancelledException if the node is closed meanwhile
    * @throws KvException if it cannot be written; no partial backup is left
    */
   public Backup backup(Path folder) {

@@ -3,7 +3,6 @@ package io.kvorum.store;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -123,20 +122,12 @@ public final class DurableFiles {
     return allowed;
   }
 
-  /** Fsyncs a file's content, or a directory's names. */
+  /**
+   * Fsyncs a file's content, or a directory's names. An interrupt does not fail it, so a caller may
+   * take each failure for one of the disk.
+   */
   public static void sync(Path path) throws IOException {
     Platform.CURRENT.sync(path);
-  }
-
-  /** Fsyncs a directory's names, also on a thread that is interrupted. */
-  public static void syncUninterruptibly(Path directory) throws IOException {
-    if (Platform.CURRENT.opensDirectories()) {
-      // An interrupt does not close this kind of channel, and force runs on the calling thread.
-      try (AsynchronousFileChannel channel =
-          AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
-        channel.force(true);
-      }
-    }
   }
 
   /**
@@ -158,10 +149,15 @@ public final class DurableFiles {
 
   /** Writes a file, over any old file, and fsyncs its content (not its name). */
   public static void write(Path file, byte[] content) throws IOException {
-    write(file, ByteBuffer.wrap(content));
+    Files.write(file, content); // unlike a channel, its stream survives an interrupt
+    sync(file);
   }
 
-  /** Writes the remaining bytes of a buffer to a file, and fsyncs its content (not its name). */
+  /**
+   * Writes the remaining bytes of a buffer to a file, and fsyncs its content (not its name).
+   *
+   * @throws java.nio.channels.ClosedByInterruptException if the thread is interrupted
+   */
   public static void write(Path file, ByteBuffer content) throws IOException {
     try (FileChannel channel =
         FileChannel.open(

@@ -2,6 +2,7 @@
 package io.kvorum.store;
 
 import java.io.IOException;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,8 +42,13 @@ public enum Platform {
       return;
     }
     var access = this == WINDOWS ? StandardOpenOption.WRITE : StandardOpenOption.READ;
-    try (FileChannel channel = FileChannel.open(path, access)) {
+    // An interrupt does not close this kind of channel, and force runs on the calling thread.
+    try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(path, access)) {
       channel.force(true);
+    } catch (UnsupportedOperationException ofAnotherFileSystem) {
+      try (FileChannel channel = FileChannel.open(path, access)) {
+        channel.force(true);
+      }
     }
   }
 

@@ -8,9 +8,8 @@ import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -25,12 +24,11 @@ final class CheckpointFile {
   static void write(Content content, Path dir) {
     try {
       DurableFiles.createClosed(dir);
-      try (FileChannel file =
-          FileChannel.open(
-              dir.resolve(NAME), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        ContentStream.write(content, Channels.newOutputStream(file));
-        file.force(true);
+      Path file = dir.resolve(NAME);
+      try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
+        ContentStream.write(content, out);
       }
+      DurableFiles.sync(file);
       DurableFiles.sync(dir);
     } catch (IOException | UncheckedIOException e) {
       throw new StoreFailedException("checkpoint " + dir + " cannot be written", e);

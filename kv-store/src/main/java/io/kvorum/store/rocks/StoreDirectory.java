@@ -156,7 +156,7 @@ public final class StoreDirectory implements AutoCloseable {
     Path temporary = directory.resolve(CURRENT_TEMPORARY);
     try {
       Files.move(temporary, directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
-      DurableFiles.syncUninterruptibly(directory); // an error here stops the store
+      DurableFiles.sync(directory); // an error here stops the store
       lock.mark(); // from now on a missing CURRENT is damage, not an open that a crash cut short
     } catch (IOException e) {
       throw FailStop.translate(generation, "switching to the new copy of the store", e);

@@ -2,9 +2,9 @@
 package io.kvorum.store.rocks.db;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
 /**
@@ -31,15 +31,15 @@ final class ManifestTail {
   }
 
   /** The length without an interrupted write. */
-  static long wholeLength(FileChannel channel) throws IOException {
-    long size = channel.size();
-    long end = WalTail.endOfWholeRecords(channel);
+  static long wholeLength(RandomAccessFile file) throws IOException {
+    long size = file.length();
+    long end = WalTail.endOfWholeRecords(file);
     if (end == size || size - end > MAX_TAIL) {
       return size;
     }
     long start = end - end % WalTail.BLOCK;
     ByteBuffer tail = ByteBuffer.allocate((int) (size - start)).order(ByteOrder.LITTLE_ENDIAN);
-    int length = WalTail.read(channel, tail, start);
+    int length = WalTail.read(file, tail, start);
     int broken = (int) (end - start);
     return hasLostSector(tail, broken, length) && !hasRecord(tail, broken, length) ? end : size;
   }

@@ -3,12 +3,12 @@ package io.kvorum.store.rocks.db;
 
 import io.kvorum.api.StoreCorruptException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -82,18 +82,18 @@ public final class WalTail {
    * @throws StoreCorruptException if it is damaged, naming it and where
    */
   public static long wholeLength(Path log) throws IOException {
-    try (FileChannel channel = FileChannel.open(log, StandardOpenOption.READ)) {
-      return wholeLength(log, channel);
+    try (RandomAccessFile file = open(log, "r")) {
+      return wholeLength(log, file);
     }
   }
 
-  private static long wholeLength(Path log, FileChannel channel) throws IOException {
+  private static long wholeLength(Path log, RandomAccessFile file) throws IOException {
     if (ManifestTail.isManifest(log)) {
-      return ManifestTail.wholeLength(channel);
+      return ManifestTail.wholeLength(file);
     }
-    long size = channel.size();
-    long end = endOfWholeRecords(channel);
-    if (end < size && !isInterruptedWrite(channel, end, size)) {
+    long size = file.length();
+    long end = endOfWholeRecords(file);
+    if (end < size && !isInterruptedWrite(file, end, size)) {
       throw new StoreCorruptException(
           "the log "
               + log
@@ -106,11 +106,16 @@ public final class WalTail {
     return end;
   }
 
+  /* No channel: an interrupt would close it, and pass for a failure of the disk. */
+  private static RandomAccessFile open(Path log, String mode) throws IOException {
+    log.getFileSystem().provider().checkAccess(log, AccessMode.READ); // for its typed errors
+    return new RandomAccessFile(log.toFile(), mode);
+  }
+
   private static void checkLog(Path log) throws IOException {
-    try (FileChannel channel =
-        FileChannel.open(log, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      long size = channel.size();
-      long end = wholeLength(log, channel);
+    try (RandomAccessFile file = open(log, "rw")) {
+      long size = file.length();
+      long end = wholeLength(log, file);
       if (end < size) {
         LOG.warn(
             "{}: discarding an incomplete record left by an interrupted write ({} bytes at offset"
@@ -118,18 +123,18 @@ public final class WalTail {
             log,
             size - end,
             end);
-        channel.truncate(end);
-        channel.force(true);
+        file.setLength(end);
+        file.getFD().sync();
       }
     }
   }
 
   /** The rule of the class, for the record that begins at {@code at}. */
-  private static boolean isInterruptedWrite(FileChannel channel, long at, long size)
+  private static boolean isInterruptedWrite(RandomAccessFile file, long at, long size)
       throws IOException {
     ByteBuffer block = ByteBuffer.allocate(BLOCK).order(ByteOrder.LITTLE_ENDIAN);
     long start = at - at % BLOCK;
-    int length = read(channel, block, start);
+    int length = read(file, block, start);
     int offset = (int) (at - start);
     int end =
         length - offset < HEADER ? length : Math.min(length, offset + lengthAt(block, offset));
@@ -152,11 +157,11 @@ public final class WalTail {
   }
 
   /** Where the first record that is not whole begins; the size when all are. */
-  static long endOfWholeRecords(FileChannel channel) throws IOException {
+  static long endOfWholeRecords(RandomAccessFile file) throws IOException {
     ByteBuffer block = ByteBuffer.allocate(BLOCK).order(ByteOrder.LITTLE_ENDIAN);
     for (long start = 0; ; start += BLOCK) {
       block.clear();
-      int length = read(channel, block, start);
+      int length = read(file, block, start);
       int at = 0;
       while (length - at >= HEADER) {
         int recordLength = wholeRecordAt(block, at, length);
@@ -171,11 +176,14 @@ public final class WalTail {
     }
   }
 
-  static int read(FileChannel channel, ByteBuffer block, long position) throws IOException {
+  static int read(RandomAccessFile file, ByteBuffer block, long position) throws IOException {
+    file.seek(position + block.position());
     while (block.hasRemaining()) {
-      if (channel.read(block, position + block.position()) < 0) {
+      int count = file.read(block.array(), block.position(), block.remaining());
+      if (count < 0) {
         break;
       }
+      block.position(block.position() + count);
     }
     return block.position();
   }

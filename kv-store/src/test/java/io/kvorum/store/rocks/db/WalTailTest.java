@@ -15,7 +15,6 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,9 +44,9 @@ class WalTailTest {
   @Test
   void aLogThatRocksDbWroteIsWholeToItsEnd() throws IOException {
     Path log = writtenLog(dir);
-    try (FileChannel channel = FileChannel.open(log)) {
-      assertThat(channel.size()).isGreaterThan(2 * 32 * 1024); // records across blocks too
-      assertThat(WalTail.endOfWholeRecords(channel)).isEqualTo(channel.size());
+    try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
+      assertThat(file.length()).isGreaterThan(2 * 32 * 1024); // records across blocks too
+      assertThat(WalTail.endOfWholeRecords(file)).isEqualTo(file.length());
     }
   }
 

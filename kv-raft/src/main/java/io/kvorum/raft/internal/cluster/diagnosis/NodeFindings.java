@@ -92,6 +92,7 @@ public final class NodeFindings {
         .additional()
         .forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
     List<Finding> found = new ArrayList<>();
+    failedBlobs().ifPresent(found::add);
     slowDisk(running.values()).ifPresent(found::add);
     coldReads(running).ifPresent(found::add);
     certificate().ifPresent(found::add);
@@ -146,6 +147,19 @@ public final class NodeFindings {
 
   private static String where(String group) {
     return group.equals(Layout.FIRST) ? "" : " in group " + group;
+  }
+
+  private Optional<Finding> failedBlobs() {
+    return context
+        .blobs()
+        .store()
+        .failure()
+        .map(
+            why ->
+                Topic.FAILED_BLOBS.finding(
+                    "%s cannot store large values: an fsync of their folder has failed: %s. Check"
+                        + " the disk, and restart the node.",
+                    context.id(), DiskError.reason(why)));
   }
 
   private Optional<Finding> slowDisk(Collection<Replica> running) {

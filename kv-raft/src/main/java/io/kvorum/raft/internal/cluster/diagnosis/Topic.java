@@ -14,6 +14,7 @@ public enum Topic {
   BROKEN_LINK(25),
   SILENT_NODE(30),
   UNFIT_NODE(40),
+  FAILED_BLOBS(45),
   SLOW_DISK(50),
   COLD_READS(52),
   READ_LEASE(55),

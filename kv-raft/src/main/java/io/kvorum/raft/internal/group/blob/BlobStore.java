@@ -9,6 +9,7 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -69,7 +71,7 @@ public final class BlobStore implements LocalBlobs {
   private final AtomicLong renames = new AtomicLong();
   private final Object sync = new Object();
   private long synced; // guarded by sync: so many renames are durable
-  private @Nullable IOException failure; // guarded by sync
+  private volatile @Nullable IOException failure; // written under sync
 
   private BlobStore(Path directory, UncachedFiles files) {
     this.directory = directory;
@@ -105,6 +107,7 @@ public final class BlobStore implements LocalBlobs {
    * @param content the bytes of the blob, which the caller has compared with its hash; left as it
    *     is
    * @throws StoreFailedException if the blob cannot be written
+   * @throws UnavailableException if the thread is interrupted
    */
   @Override
   public void store(Blob blob, ByteBuffer content) {
@@ -117,6 +120,8 @@ public final class BlobStore implements LocalBlobs {
       }
       damaged.remove(blob.sha256());
       syncNames();
+    } catch (ClosedByInterruptException e) {
+      throw new UnavailableException("interrupted while storing a blob of a large value", e);
     } catch (IOException e) {
       throw new StoreFailedException(
           "could not write a blob of a large value to " + directory + ": " + DiskError.reason(e),
@@ -172,11 +177,18 @@ public final class BlobStore implements LocalBlobs {
       try {
         DurableFiles.sync(directory);
       } catch (IOException e) {
-        failure = e;
+        if (!DiskFailure.isOfOpening(e)) { // then no fsync has run, as with too many open files
+          failure = e;
+        }
         throw e;
       }
       synced = all;
     }
+  }
+
+  @Override
+  public Optional<IOException> failure() {
+    return Optional.ofNullable(failure);
   }
 
   /**

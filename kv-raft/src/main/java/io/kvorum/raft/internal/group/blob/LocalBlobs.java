@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.group.blob;
 
 import io.kvorum.fsm.wire.Blob;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The blobs that this process keeps. Thread-safe. */
@@ -32,4 +34,9 @@ public interface LocalBlobs {
   byte @Nullable [] read(Blob blob);
 
   void store(Blob blob, ByteBuffer content);
+
+  /** The error after which no blob can be stored until a restart. */
+  default Optional<IOException> failure() {
+    return Optional.empty();
+  }
 }

@@ -6,6 +6,7 @@ import io.kvorum.store.DurableFiles;
 import io.kvorum.store.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,8 @@ final class UncachedFiles {
       try {
         writePast(file, content);
         return;
+      } catch (ClosedByInterruptException e) {
+        throw e; // it says nothing about the file system
       } catch (IOException | UnsupportedOperationException e) {
         LOG.info(
             "direct I/O failed in {}; using ordinary buffered writes instead: {}",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -128,6 +129,26 @@ final class BlobStoreTest {
     assertThatThrownBy(this::open)
         .isInstanceOf(StoreFailedException.class)
         .hasMessageContaining("cannot create the directory: a file with this name exists");
+  }
+
+  @Test
+  void anInterruptFailsOnlyItsOwnCall() throws IOException {
+    BlobStore store = open();
+    byte[] known = content(1, BlobStore.BLOB_BYTES);
+    byte[] other = content(2, BlobStore.BLOB_BYTES);
+    store(store, known);
+
+    Thread.currentThread().interrupt();
+    try {
+      assertThat(store.read(store(store, known))).as("only its name is fsynced").isEqualTo(known);
+      assertThatThrownBy(() -> store(store, other)).isInstanceOf(UnavailableException.class);
+    } finally {
+      assertThat(Thread.interrupted()).isTrue();
+    }
+
+    assertThat(store.failure()).isEmpty();
+    assertThat(files()).hasSize(1);
+    assertThat(store.read(store(store, other))).isEqualTo(other);
   }
 
   private BlobStore open() {
