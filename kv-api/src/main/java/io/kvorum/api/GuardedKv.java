@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
@@ -141,6 +142,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   @Override
   public StoreInternals target() {
     return StoreInternals.of(kv).target();
+  }
+
+  @Override
+  public @Nullable CommitListeners commitListeners() {
+    return StoreInternals.of(kv).commitListeners();
   }
 
   @Override

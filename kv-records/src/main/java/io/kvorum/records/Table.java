@@ -355,6 +355,8 @@ public final class Table<K, R extends Record> {
    * @throws KvException with the row's key and the cause, if the action throws, if it writes more
    *     for one row than a transaction may, or if a row is unreadable. The next call continues at
    *     that row. After an exception of the store, too, call again
+   * @throws UnavailableException with the row's key, if the action for one row takes longer than
+   *     the store's timeout six times in a row
    * @throws IllegalStateException in the body of a transaction
    * @since 0.9
    */

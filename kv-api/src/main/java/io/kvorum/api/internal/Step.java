@@ -101,7 +101,8 @@ public final class Step {
     return items == 0 ? Long.MAX_VALUE : (long) ((double) maxNanos / Math.max(1, nanos()) * items);
   }
 
-  private long nanos() {
+  /** The time since the first item was admitted. */
+  long nanos() {
     return clock.getAsLong() - begun;
   }
 }

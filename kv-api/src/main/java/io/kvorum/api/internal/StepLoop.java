@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.OutcomeUnknownException;
@@ -11,6 +12,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -63,6 +65,7 @@ public final class StepLoop {
   private long lastCommitTs;
   private boolean hasCommitted;
   private boolean wasRepeated;
+  private boolean wasItemTooSlow;
 
   /**
    * @param work for the log, such as {@code the build of index "a" of table "b"}
@@ -110,7 +113,8 @@ public final class StepLoop {
 
   /**
    * Commits one step, and returns the result of the run that has committed. The body may run many
-   * times, each time with another {@link Step}, and must not move the caller's position.
+   * times, each time with another {@link Step}, and must not move the caller's position. The
+   * listeners of that run are called once, also if its commit becomes known only after the timeout.
    *
    * @throws OutcomeUnknownException if the step may have committed; after any other exception of
    *     the store it has not
@@ -128,11 +132,12 @@ public final class StepLoop {
       } catch (RuntimeException e) {
         failure = e;
       }
+      wasItemTooSlow = attempt.isItemTooSlow;
       Supplier<T> result = attempt.result;
       if (attempt.step != null && attempt.step.isOfUser(failure)) {
         throw failure;
       } else if (failure instanceof OutcomeUnknownException unknown && result != null) {
-        if (attempt.isCommitted.get() || resolvesAsCommitted(unknown, failures)) {
+        if (attempt.isCommitted.get() || resolvesAsCommitted(attempt, unknown, failures)) {
           return committed(attempt, result.get());
         }
       } else if (attempt.isCommitted.get()) {
@@ -168,6 +173,16 @@ public final class StepLoop {
     return wasRepeated;
   }
 
+  /** After {@link #commit} has thrown: whether a single item took the whole {@link #timeout}. */
+  public boolean wasItemTooSlow() {
+    return wasItemTooSlow;
+  }
+
+  /** The timeout of each step's transaction. */
+  public Duration timeout() {
+    return Duration.ofNanos(timeoutNanos);
+  }
+
   /** Logs the end of work whose progress was logged. */
   public void finished() {
     if (logged != begun) {
@@ -176,7 +191,8 @@ public final class StepLoop {
   }
 
   /** False if the step may be repeated. */
-  private boolean resolvesAsCommitted(OutcomeUnknownException unknown, Failures failures) {
+  private boolean resolvesAsCommitted(
+      Attempt<?> attempt, OutcomeUnknownException unknown, Failures failures) {
     RequestId id = unknown.requestId().orElse(null);
     RequestOutcome outcome = null;
     while (outcome == null) {
@@ -192,9 +208,32 @@ public final class StepLoop {
     }
     if (outcome instanceof RequestOutcome.Committed done) {
       lastCommitTs = done.commit().timestamp();
+      callListeners(attempt.listeners, done.commit());
       return true;
+    } else if (outcome instanceof RequestOutcome.Forgotten && attempt.mayHaveListeners()) {
+      LOG.warn(
+          "{}: the outcome of a step is no longer known. If the step has committed, its onCommit"
+              + " callbacks were skipped",
+          work);
     }
     return false;
+  }
+
+  /* As transact would have done, had it learnt the outcome in time. */
+  @SuppressWarnings("unchecked") // a listener in Kotlin throws checked exceptions undeclared
+  private <E extends Throwable> void callListeners(
+      @Nullable CommitListeners listeners, Commit commit) throws E {
+    if (listeners == null) {
+      LOG.warn(
+          "{}: a step has committed after its timeout. Its onCommit callbacks were skipped, because"
+              + " the wrapper of the store leads to no single node",
+          work);
+      return;
+    }
+    Throwable failure = listeners.committed(commit);
+    if (failure != null) {
+      throw (E) failure;
+    }
   }
 
   private <T extends @Nullable Object> T committed(Attempt<T> attempt, T result) {
@@ -241,7 +280,9 @@ public final class StepLoop {
     private int runs;
     private @Nullable Step step;
     private @Nullable Supplier<T> result;
+    private @Nullable CommitListeners listeners;
     private long itemsInTime;
+    private boolean isItemTooSlow;
 
     Attempt(BiFunction<Transaction, Step, T> body) {
       this.body = body;
@@ -256,10 +297,20 @@ public final class StepLoop {
       step = room;
       result = null;
       noteCommit(tx, isCommitted);
-      T returned = body.apply(tx, room);
-      result = () -> returned;
-      itemsInTime = room.itemsInTime();
-      return returned;
+      listeners = node.commitListeners();
+      try {
+        T returned = body.apply(tx, room);
+        result = () -> returned;
+        itemsInTime = room.itemsInTime();
+        return returned;
+      } finally {
+        isItemTooSlow = room.items() == 1 && room.nanos() >= timeoutNanos;
+      }
+    }
+
+    /** Besides the one of the loop. */
+    boolean mayHaveListeners() {
+      return listeners == null || listeners.listenerCount() > 1;
     }
 
     int items() {

@@ -53,6 +53,9 @@ public interface StoreInternals extends ReadCounts {
   /** Makes a write that does no harm beside the body of a transaction, even if that runs again. */
   long besideBody(LongSupplier write);
 
+  /** Of this store's transaction whose body runs in this thread; null if none is found. */
+  @Nullable CommitListeners commitListeners();
+
   /** Null if leases must be kept by transactions. */
   @Nullable LeaseLog leaseLog();
 

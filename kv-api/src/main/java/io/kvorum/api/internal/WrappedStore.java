@@ -107,6 +107,11 @@ public final class WrappedStore implements StoreInternals {
     return wrapped().map(store -> store.besideBody(write)).orElseGet(write::getAsLong);
   }
 
+  @Override
+  public @Nullable CommitListeners commitListeners() {
+    return wrapped().map(StoreInternals::commitListeners).orElse(null);
+  }
+
   /* A proxy of all interfaces sees this call, and can refuse it. */
   @Override
   public @Nullable LeaseLog leaseLog() {

@@ -2,11 +2,13 @@
 package io.kvorum.testkit.contract;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** A user's own implementation of the interface. Its leases are kept by transactions. */
 public final class Decorated {
@@ -50,5 +52,36 @@ public final class Decorated {
         };
     Class<?>[] types = {ReplicatedKv.class};
     return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, forward);
+  }
+
+  /** Wraps each transaction too, with only the methods that the compiler demands. */
+  @SuppressWarnings("unchecked")
+  public static ReplicatedKv withPlainTransactions(ReplicatedKv kv) {
+    InvocationHandler whole = Proxy.getInvocationHandler(whole(kv));
+    InvocationHandler own =
+        (proxy, method, arguments) ->
+            switch (method.getName()) {
+              case "owns" -> true;
+              case "transact" ->
+                  kv.transact(tx -> ((Function<Transaction, ?>) arguments[0]).apply(plain(tx)));
+              default -> whole.invoke(proxy, method, arguments);
+            };
+    Class<?>[] types = {ReplicatedKv.class};
+    return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, own);
+  }
+
+  private static Transaction plain(Transaction tx) {
+    InvocationHandler forward =
+        (proxy, method, arguments) -> {
+          try {
+            return method.isDefault()
+                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                : method.invoke(tx, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    Class<?>[] types = {Transaction.class};
+    return (Transaction) Proxy.newProxyInstance(types[0].getClassLoader(), types, forward);
   }
 }

@@ -13,12 +13,18 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.ThrowawayGroup;
+import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.records.Instances.Setup;
 import io.kvorum.testkit.simulation.Simulated;
 import java.time.Duration;
@@ -29,12 +35,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 @Simulated
@@ -324,6 +332,166 @@ class BackfillTest {
       assertThat(table.backfill("raise", raising(table))).isZero();
       table.insert(new Item(1, 0, 0));
       assertThat(table.backfill("raise", raising(table))).isZero();
+    }
+  }
+
+  @Test
+  void rowsThatAreInsertedAheadDoNotProlongItButEditedOnesAreSeen() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      Table<Integer, Item> table = open(app.kv(0).withTimeout(Duration.ofSeconds(8)));
+      table.insertAll(List.of(new Item(0, 0, 0), new Item(1, 0, 0), new Item(100, 0, 0)));
+      Table<Integer, Item> other = open(app.kv(1));
+      List<Item> seen = new ArrayList<>();
+
+      table.backfill(
+          "look",
+          (tx, item) -> {
+            sleep(2_000); // fills a step
+            tx.onCommit(
+                commit -> {
+                  seen.add(item);
+                  other.put(new Item(item.id() + 2, 0, 0));
+                  other.put(new Item(100, 0, 1));
+                });
+          });
+
+      assertThat(seen).containsExactly(new Item(0, 0, 0), new Item(1, 0, 0), new Item(100, 0, 1));
+    }
+  }
+
+  @Test
+  void itGoesOnWhenItsSnapshotHasLeftTheRetention() {
+    try (ThrowawayGroup group =
+        ThrowawayGroup.start(1, node -> node.retention(Duration.ofSeconds(5)))) {
+      Table<Integer, Item> table = filled(group.kv(), 40);
+      long begun = group.kv().readTimestamp(ReadOptions.linearizable());
+
+      table.backfill(
+          "raise",
+          raising(table)
+              .andThen((tx, item) -> sleep(item.id() < 39 ? 1_500 : 0))
+              .andThen(
+                  (tx, item) -> {
+                    if (item.id() == 38) {
+                      assertThatThrownBy(() -> group.kv().get(bytes("t/"), ReadOptions.at(begun)))
+                          .isInstanceOf(ReadTimestampCompactedException.class);
+                    }
+                  }));
+
+      assertThat(rows(table)).hasSize(40).allMatch(item -> item.raised() == 1);
+    }
+  }
+
+  @Test
+  void itTakesANewSnapshotIfItsProgressWasPutBack() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      filled(app.kv(0), 4).remove(1);
+      Table<Integer, Item> table = open(app.kv(0).withTimeout(Duration.ofSeconds(8)));
+      byte[] progressKey = bytes("t/backfill/look");
+      AtomicReference<byte[]> atStart = new AtomicReference<>();
+      List<Integer> seen = new ArrayList<>();
+
+      table.backfill(
+          "look",
+          (tx, item) -> {
+            sleep(1_500); // fills a step
+            atStart.compareAndSet(null, tx.get(progressKey));
+            tx.onCommit(
+                commit -> {
+                  seen.add(item.id());
+                  if (seen.size() == 2) {
+                    table.insert(new Item(1, 0, 0));
+                    app.kv(0).put(progressKey, requireNonNull(atStart.get()));
+                  }
+                });
+          });
+
+      assertThat(seen).containsExactly(0, 2, 0, 1, 2, 3);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Setup.class)
+  void aRowWhoseActionOutlastsTheTimeoutIsNamed(Setup setup) {
+    try (Instances app = new Instances(setup)) {
+      Table<Integer, Item> patient = filled(app.kv(0), 3);
+      Table<Integer, Item> table = open(app.kv(0).withTimeout(Duration.ofSeconds(2)));
+      BiConsumer<Transaction, Item> slow = (tx, item) -> sleep(item.id() == 1 ? 2_500 : 0);
+
+      assertThatThrownBy(() -> table.backfill("raise", slow.andThen(raising(table))))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContainingAll("failed at row 1", "timeout", "2000 ms");
+
+      assertThat(patient.backfill("raise", slow.andThen(raising(patient)))).isEqualTo(2);
+      assertThat(rows(table)).allMatch(item -> item.raised() == 1);
+    }
+  }
+
+  @Test
+  void anOutageIsNotBlamedOnARow() {
+    try (Instances app = new Instances(Setup.NODES)) {
+      filled(app.kv(0), 3);
+      UnavailableException outage = new UnavailableException("no leader", null);
+      AtomicBoolean isDown = new AtomicBoolean();
+      Instances.Link failing =
+          (method, store) -> {
+            if (method.equals("transact") && isDown.get()) {
+              throw outage;
+            }
+            return store.call();
+          };
+      Table<Integer, Item> table =
+          open(Instances.through(app.kv(0).withTimeout(Duration.ofSeconds(2)), failing));
+
+      assertThatThrownBy(
+              () ->
+                  table.backfill("raise", (tx, item) -> sleep(isDown.getAndSet(true) ? 0 : 2_500)))
+          .isSameAs(outage);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theCallbacksOfAStepThatCommitsAfterItsTimeoutRunOnce(boolean wrapsTransactions) {
+    try (ThrowawayGroup group = ThrowawayGroup.start(2, StableLeader::patient)) {
+      filled(group.kv(), 5);
+      LocalCluster cluster = group.cluster();
+      String follower =
+          cluster.ids().stream()
+              .filter(id -> !id.equals(group.node().id()))
+              .findAny()
+              .orElseThrow();
+      ReplicatedKv kv = group.kv().withTimeout(Duration.ofSeconds(3));
+      AtomicInteger questions = new AtomicInteger();
+      Instances.Link healing =
+          (method, store) -> {
+            if (method.equals("outcomeOf") && questions.incrementAndGet() == 1) {
+              cluster.start(follower);
+            }
+            return store.call();
+          };
+      ReplicatedKv linked = Instances.through(kv, healing);
+      Table<Integer, Item> table =
+          open(wrapsTransactions ? Decorated.withPlainTransactions(linked) : linked);
+      AtomicInteger runs = new AtomicInteger();
+      Thread caller = Thread.currentThread();
+      List<Integer> told = new ArrayList<>();
+
+      long handled =
+          table.backfill(
+              "tell",
+              (tx, item) -> {
+                tx.onCommit(
+                    commit -> told.add(caller.equals(Thread.currentThread()) ? item.id() : -1));
+                if (runs.incrementAndGet() == 1) {
+                  Instances.inAnotherThread(() -> cluster.stop(follower));
+                }
+              });
+
+      assertThat(questions).hasPositiveValue();
+      assertThat(runs).as("the first run has committed").hasValue(5);
+      assertThat(handled).isEqualTo(5);
+      assertThat(told).containsExactly(0, 1, 2, 3, 4);
     }
   }
 }

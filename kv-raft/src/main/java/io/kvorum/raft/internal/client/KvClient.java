@@ -21,6 +21,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.StoreInternals;
@@ -140,6 +141,11 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   public ReplicatedKv withOneDeadline() {
     return new KvClient(router, threads, times, timeout, deadline());
+  }
+
+  @Override
+  public @Nullable CommitListeners commitListeners() {
+    return CurrentTransaction.transactionOf(router.storeId());
   }
 
   @Override

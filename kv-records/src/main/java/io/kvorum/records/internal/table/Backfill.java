@@ -7,10 +7,12 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.SchemaException;
@@ -25,10 +27,13 @@ public final class Backfill<R extends Record> {
 
   /*
    * A step lists keys outside its transaction, so rows that are inserted meanwhile cause no
-   * conflict. The transaction reads each of these rows, and replaces the state from which they were
-   * listed. Of several runners only one can do that, which makes each row's writes commit once.
+   * conflict. The transaction reads each of these rows again, and replaces the progress from which
+   * they were listed. Of several runners only one can do that, so each row's writes commit once.
    *
-   * Leading rows that are about to expire are put off to the end, where they are gone or renewed.
+   * The keys come from one snapshot. At the newest state, a slow action would follow the inserts
+   * under one parent key for ever. Commit timestamps cannot tell those inserts from edited old rows.
+   *
+   * Leading rows that are about to expire are postponed to the end, when they are gone or renewed.
    */
 
   private static final int STEP_ROWS = 500;
@@ -56,6 +61,9 @@ public final class Backfill<R extends Record> {
   private final RowScan scan;
   private final StepLoop loop;
 
+  /** Taken after the backfill has begun, so it has each row that exists throughout. */
+  private @Nullable ReadOptions snapshot;
+
   public Backfill(
       RowStore table,
       PrimaryKey<?> keys,
@@ -80,6 +88,9 @@ public final class Backfill<R extends Record> {
       Outcome outcome = commit(expected, loop.read(() -> list(expected)));
       state = outcome.state();
       rows += outcome.rows();
+      if (!state.follows(expected)) {
+        snapshot = null; // the backfill has begun again, perhaps on other rows
+      }
     }
     loop.finished();
     return rows;
@@ -111,8 +122,20 @@ public final class Backfill<R extends Record> {
     boolean mayPostpone = state.rest().size() <= MAX_POSTPONED_RANGES;
     byte[] lasting = mayPostpone ? scan.afterExpiring(state.rest().get(0)) : null;
     BackfillState from = lasting == null ? state : state.postponedBefore(lasting);
-    RowScan.Page page = scan.page(from.rest().get(0), loop.size());
+    RowScan.Page page = firstPage(from.rest().get(0));
     return new Listed(from, page.rows().stream().map(KeyValue::key).toList(), page.next());
+  }
+
+  private RowScan.Page firstPage(KeyRange range) {
+    if (snapshot != null) {
+      try {
+        return scan.page(range, loop.size(), snapshot);
+      } catch (ReadTimestampCompactedException e) {
+        // The snapshot has left the retention.
+      }
+    }
+    snapshot = scan.snapshot();
+    return scan.page(range, loop.size());
   }
 
   private Outcome commit(BackfillState expected, Listed listed) {
@@ -120,6 +143,8 @@ public final class Backfill<R extends Record> {
       return loop.commit((tx, step) -> step(tx, step, expected, listed));
     } catch (InvalidArgumentException e) { // the loop has halved the step down to its first row
       throw listed.keys().isEmpty() ? e : failedAt(listed.keys().get(0), e);
+    } catch (UnavailableException e) {
+      throw loop.wasItemTooSlow() ? timedOutAt(listed.keys().get(0), e) : e;
     } catch (RowFailure failure) {
       byte[] key = listed.keys().get(failure.index);
       if (failure.index > 0) {
@@ -141,7 +166,7 @@ public final class Backfill<R extends Record> {
     int done = 0;
     long rows = 0;
     for (; done < all.size() && step.admit(); done++) {
-      rows += handle(tx, all.get(done), done) ? 1 : 0;
+      rows += handle(tx, step, all.get(done), done) ? 1 : 0;
     }
     state = listed.from().advanced(rows, done < all.size() ? all.get(done) : listed.next());
     tx.put(stateKey, state.bytes());
@@ -149,10 +174,11 @@ public final class Backfill<R extends Record> {
   }
 
   /** Returns false if the row is gone. */
-  private boolean handle(Transaction tx, byte[] key, int index) {
+  private boolean handle(Transaction tx, Step step, byte[] key, int index) {
     try {
       byte[] stored = tx.get(key);
       if (stored != null) {
+        step.addBytes(stored.length); // it may have grown since the snapshot
         action.accept(tx, decode(key, stored));
       }
       return stored != null;
@@ -176,8 +202,20 @@ public final class Backfill<R extends Record> {
   }
 
   private KvException failedAt(byte[] key, Exception reason) {
-    return new KvException(
-        subject + " failed at row " + keys.show(table.primaryKey(key)) + ": " + reason, reason);
+    return new KvException(atRow(key) + reason, reason);
+  }
+
+  private UnavailableException timedOutAt(byte[] key, UnavailableException cause) {
+    return new UnavailableException(
+        atRow(key)
+            + "its action took longer than the timeout of a transaction, "
+            + loop.timeout().toMillis()
+            + " ms. Make the action faster, or open the table on kv.withTimeout(...)",
+        cause);
+  }
+
+  private String atRow(byte[] key) {
+    return subject + " failed at row " + keys.show(table.primaryKey(key)) + ": ";
   }
 
   /** Carries the failure of a listed row out of its transaction. */

@@ -40,6 +40,15 @@ public record BackfillState(long rows, List<KeyRange> rest) {
     return rest.isEmpty();
   }
 
+  /** Whether steps can have led here from another state. An undo or a new table goes back. */
+  boolean follows(BackfillState earlier) {
+    return rows >= earlier.rows && rest.stream().allMatch(earlier::hasLeft);
+  }
+
+  private boolean hasLeft(KeyRange range) {
+    return rest.stream().anyMatch(own -> own.intersection(range).equals(range));
+  }
+
   byte[] bytes() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("rows", rows);

@@ -4,6 +4,7 @@ package io.kvorum.records.internal.table;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.Step;
@@ -67,6 +68,20 @@ final class RowScan {
   Page page(KeyRange range, int maxRows) {
     try (MvccCursor cursor = open(range)) {
       return page(cursor, cursor.next(), maxRows);
+    }
+  }
+
+  /** The first page of a range, at a {@link #snapshot}. */
+  Page page(KeyRange range, int maxRows, ReadOptions snapshot) {
+    try (MvccCursor cursor = CallCursor.of(kv.openCursor(range, snapshot))) {
+      return page(cursor, cursor.next(), maxRows);
+    }
+  }
+
+  /** The newest state of all rows. It can be read until it leaves the retention. */
+  ReadOptions snapshot() {
+    try (MvccCursor cursor = open(KeyRange.prefix(rowPrefix))) {
+      return ReadOptions.at(cursor.readTimestamp());
     }
   }
 

@@ -73,7 +73,7 @@ public record CurrentTransaction(
   }
 
   /** The innermost transaction of a store whose body runs in this thread; null if there is none. */
-  static @Nullable TransactionAttempt transactionOf(StoreId store) {
+  public static @Nullable TransactionAttempt transactionOf(StoreId store) {
     for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
       if (store.isCertainly(body.store)) {
         return body.transaction;

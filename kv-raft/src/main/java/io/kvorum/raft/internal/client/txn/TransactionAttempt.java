@@ -7,6 +7,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * One run of a transaction's body, in one group or over several. It belongs to the thread that made
  * it, see {@link ThreadConfinement}.
  */
-public abstract sealed class TransactionAttempt implements Transaction, TransactionInternals
+public abstract sealed class TransactionAttempt
+    implements Transaction, TransactionInternals, CommitListeners
     permits OpenTransaction, DistributedTransaction {
 
   /** Opens values as streams. */
@@ -181,7 +183,12 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
     return !listeners.isEmpty();
   }
 
-  /** Calls all listeners; returns the first throwable, with the others suppressed, or null. */
+  @Override
+  public final int listenerCount() {
+    return listeners.size();
+  }
+
+  @Override
   public final @Nullable Throwable committed(Commit commit) {
     Throwable first = null;
     for (Consumer<Commit> listener : listeners) {
