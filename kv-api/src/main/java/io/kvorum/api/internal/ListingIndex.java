@@ -62,6 +62,12 @@ public interface ListingIndex {
   void foundStaleEntry();
 
   /**
+   * As {@link #foundStaleEntry}, in the body of a transaction. Until its commit is checked, a body
+   * may see two groups at different moments. So the index reads the entry and its row again.
+   */
+  void suspectStaleEntry(KeyValue entry);
+
+  /**
    * Tells whether an entry counts, given the value of its row. Throws if the index cannot be used.
    *
    * @param schema the value of {@primaryKey #schemaKey} in the snapshot from which the entries come

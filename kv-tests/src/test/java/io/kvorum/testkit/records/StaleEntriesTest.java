@@ -22,12 +22,15 @@ import io.kvorum.testkit.ThrowawayGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Counts of a table whose rows were changed from outside. */
@@ -119,6 +122,35 @@ class StaleEntriesTest {
         tx ->
             table.in(tx).entriesBy("shop").underAny(List.of("east", "west")).stream()
                 .forEach(row -> table.in(tx).entries().removeAll()));
+    assertThat(log.list).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"insert", "getBy", "page"})
+  void norIsARunThatSeesTwoGroupsAtDifferentMoments(String call) {
+    Duration patience = Duration.ofMinutes(2);
+    group.node().groups().route(Routes.all(KvGroups.FIRST));
+    group.node().groups().add("rows", group.cluster().group());
+    group.node().groups().move(KeyRange.prefix(bytes("t/row/")), "rows", patience);
+    Table<String, Offer> table = open();
+    table.insert(new Offer("old", "east", "taken"));
+    AtomicInteger runs = new AtomicInteger();
+
+    atomically(
+        kv,
+        tx -> {
+          byte[] unused = tx.get(bytes("t/schema")); // chooses the snapshot of the index
+          if (runs.incrementAndGet() == 1) {
+            Instances.inAnotherThread(() -> table.remove("old"));
+          }
+          switch (call) {
+            case "insert" -> table.in(tx).insert(new Offer("new", "east", "taken"));
+            case "getBy" -> assertThat(table.in(tx).getBy("code", "taken")).isNull();
+            default -> assertThat(table.in(tx).entriesBy("shop").page(null, 1).items()).isEmpty();
+          }
+        });
+
+    assertThat(runs).hasValueGreaterThan(1);
     assertThat(log.list).isEmpty();
   }
 

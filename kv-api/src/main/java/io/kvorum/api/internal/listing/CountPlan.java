@@ -121,7 +121,11 @@ final class CountPlan {
     // A body may have removed or rewritten the entry since the scan read it.
     if (new CountPlan(one, Question.TOTAL, null, ALL).path == AccessPath.COUNTS
         && scan.reader().getAll(List.of(entry.key())).contains(entry)) {
-      index.foundStaleEntry();
+      if (scan.reader() instanceof RangeReader.OfTransaction) {
+        index.suspectStaleEntry(entry);
+      } else {
+        index.foundStaleEntry();
+      }
     }
   }
 

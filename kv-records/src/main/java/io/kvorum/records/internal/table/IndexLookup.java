@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccStore;
@@ -129,6 +128,11 @@ public final class IndexLookup implements ListingIndex {
   @Override
   public void foundStaleEntry() {
     table.foundStaleEntry();
+  }
+
+  @Override
+  public void suspectStaleEntry(KeyValue entry) {
+    table.suspectStaleEntry(index, entry.key(), entry.value());
   }
 
   @Override

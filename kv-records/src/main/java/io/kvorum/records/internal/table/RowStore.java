@@ -8,10 +8,12 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
@@ -158,6 +160,27 @@ public final class RowStore {
     }
   }
 
+  /**
+   * Judges an entry that a transaction has seen without its row. Only one snapshot of all groups
+   * can show damage, because the transaction may be about to lose against the row's writer.
+   */
+  void suspectStaleEntry(Index index, byte[] entryKey, byte[] primaryKey) {
+    if (hasStaleEntries()) {
+      return;
+    }
+    byte[] rowKey = rowKey(primaryKey);
+    ValuesByKey now =
+        new ValuesByKey(
+            kv.getAll(List.of(schemaKey, entryKey, rowKey), ReadOptions.linearizable()));
+    Schema seen = schema.lastSeen();
+    if (seen.wasReadFrom(now.get(schemaKey))
+        && index.equals(seen.indexes.get(index.name()))
+        && Arrays.equals(now.get(entryKey), primaryKey)
+        && !IndexEntries.confirms(seen, index, entryKey, primaryKey, now.get(rowKey))) {
+      foundStaleEntry();
+    }
+  }
+
   /** Refuses an exclusive entry that belongs to another row. */
   void checkUnique(
       Transaction tx,
@@ -172,7 +195,7 @@ public final class RowStore {
       throw new DuplicateKeyException(
           name, index.name(), showKey.apply(primaryKey), showKey.apply(owner));
     } else if (tx.expireAt(entry.key()) == 0) {
-      foundStaleEntry(); // the owner's entries in other indexes stay
+      suspectStaleEntry(index, entry.key(), owner); // the owner's entries in other indexes stay
     }
   }
 
