@@ -163,8 +163,12 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /* So that the workers run when the context's start() returns. A checkpoint has no such event. */
+  /*
+   * So that the workers run when the context's start() returns. A checkpoint has no such event. This
+   * listener goes first, because a listener that throws keeps the event from all later ones.
+   */
   @EventListener
+  @Order(Ordered.HIGHEST_PRECEDENCE)
   void onRestarted(ContextStartedEvent event) {
     if (isOwn(event)) {
       synchronized (this) {

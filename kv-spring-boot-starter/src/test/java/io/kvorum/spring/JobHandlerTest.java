@@ -55,6 +55,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextStartedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.samples.Reminders;
@@ -251,6 +252,33 @@ class JobHandlerTest {
       }
     }
     assertThat(connection.metWorkers).containsExactly(false, false, false);
+  }
+
+  static class FailingListener {
+    @EventListener
+    void announce(ContextStartedEvent event) {
+      throw new IllegalStateException("the chat server is down");
+    }
+  }
+
+  @Test
+  void workersStartAgainAlthoughAListenerOfTheServiceFails() {
+    try (var service = new AnnotationConfigApplicationContext()) {
+      service.register(FailingListener.class);
+      addBeans(service);
+      service.register(Relay.class, Starter.class);
+      service.refresh();
+      boolean hasRestart = ClassUtils.hasMethod(ConfigurableApplicationContext.class, "restart");
+      if (!hasRestart) {
+        service.stop();
+      }
+
+      assertThatThrownBy(
+              () -> ReflectionTestUtils.invokeMethod(service, hasRestart ? "restart" : "start"))
+          .hasMessage("the chat server is down");
+
+      await().atMost(PATIENCE).until(() -> hasWorkers(mails));
+    }
   }
 
   @Test
