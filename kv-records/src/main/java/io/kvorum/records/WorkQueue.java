@@ -692,7 +692,13 @@ public final class WorkQueue<J extends Record> {
       return this;
     }
 
-    /** See {@link Table.Builder#renamed}. */
+    /**
+     * Declares that a field had another name in earlier versions. Stored jobs keep the first name,
+     * and neither name can be given to another field.
+     *
+     * <p>Unlike a table, a queue cannot correct a version that has added {@code to} as a field of
+     * its own: {@code open} then throws {@link SchemaException}.
+     */
     public Builder<J> renamed(String from, String to) {
       binder.renamed(from, to);
       return this;
