@@ -21,6 +21,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -166,6 +167,39 @@ class WrappedStoreTest {
   }
 
   @Test
+  void aRewriteKeepsExpiriesThatItsTransactionsHide() {
+    KvMap<Integer, String> old = group.kv().map("m/", Codec.int32(), Codec.utf8());
+    group
+        .kv()
+        .transact(
+            tx -> {
+              for (int key = 0; key < 100; key++) {
+                old.in(tx).put(key, "old", Duration.ofHours(1));
+              }
+              return true;
+            });
+    AtomicBoolean isChanged = new AtomicBoolean();
+    ReplicatedKv overtaken =
+        Decorated.of(
+            group.kv(),
+            name -> {
+              if (name.equals("write") && !isChanged.getAndSet(true)) {
+                old.put(98, "changed", Duration.ofHours(1));
+                old.remove(99);
+              }
+            });
+    Codec<String> upper = Codec.utf8().as(text -> text, text -> text.toUpperCase(Locale.ROOT));
+
+    long rewritten =
+        Decorated.withPlainTransactions(overtaken).map("m/", Codec.int32(), upper).rewriteAll();
+
+    assertThat(old.keys().stream()).hasSize(99).allMatch(key -> old.expiryOf(key).isPresent());
+    assertThat(rewritten).isEqualTo(99);
+    assertThat(old.get(98)).isEqualTo("CHANGED");
+    assertThat(old.entries().to(98).stream()).allMatch(entry -> entry.getValue().equals("OLD"));
+  }
+
+  @Test
   void itsWorkersEndWithTheNodeAndNotBefore() {
     WorkQueue<Item> queue =
         WorkQueue.builder("wrapped", Item.class).open(Decorated.whole(group.kv()));
@@ -188,10 +222,11 @@ class WrappedStoreTest {
       group.node().close();
       for (int restart = 1; restart <= 2; restart++) {
         await(() -> !hasWorkers());
-        assertThat(threads("kvorum-resume-wrapped")).singleElement().matches(Thread::isDaemon);
         assertThat(workers.failure()).isPresent();
 
         try (ThrowawayGroup next = ThrowawayGroup.start(1, StableLeader::patient)) {
+          await(() -> threads("kvorum-resume-wrapped").size() == 1);
+          assertThat(threads("kvorum-resume-wrapped")).allMatch(Thread::isDaemon);
           WorkQueue<Item> queue = queueOn(next.kv());
           queue.enqueue(new Item(restart, 1));
           node.set(next.kv());
