@@ -10,6 +10,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.OpenStores;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.LogTime;
@@ -65,6 +66,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvNode implements AutoCloseable {
 
+  private final OpenStores.Entry asOpenStore;
   private final NodeLifecycle<NodeServices> lifecycle;
   private final AtomicReference<@Nullable KvGroups> groups = new AtomicReference<>();
 
@@ -74,6 +76,7 @@ public final class KvNode implements AutoCloseable {
             settings,
             (context, replicas) ->
                 new NodeServices(context, replicas, view -> new ClusterStatus(view).lines()));
+    this.asOpenStore = OpenStores.opened();
   }
 
   /**
@@ -475,6 +478,7 @@ public final class KvNode implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
+    asOpenStore.close();
     lifecycle.close();
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.records;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.OpenStores;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.Daemons;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>On your own wrapper of the store, the threads end when the node behind it is closed, and start
  * again when the wrapper leads to an open node. A new call of {@link WorkQueue#work} for that queue
- * on that wrapper takes the place of such workers, and stops them for good.
+ * on that wrapper takes the place of such workers, and stops them for good. While no node or client
+ * is open in this JVM, such workers have no thread.
  */
 public final class Workers implements AutoCloseable {
 
@@ -48,6 +50,7 @@ public final class Workers implements AutoCloseable {
   private final ClassLoader loader;
   private final CountDownLatch stopped = new CountDownLatch(1); // counted down under the lock
   private final Object lock = new Object();
+  private final Runnable onNextOpen = this::pollAgain;
 
   /** The current threads are last. Earlier ones stay while their handlers hang. Guarded by lock. */
   private final List<WorkerThreads> generations = new ArrayList<>();
@@ -117,6 +120,7 @@ public final class Workers implements AutoCloseable {
       stopped.countDown();
       awaitsNode = false;
       REPLACEABLE.remove(this);
+      OpenStores.cancel(onNextOpen);
       current().stop(grace);
     }
   }
@@ -165,19 +169,39 @@ public final class Workers implements AutoCloseable {
     }
     synchronized (lock) {
       if (stopped.getCount() > 0) {
-        Thread thread = new Thread(this::resumeWithNextNode, "kvorum-resume-" + queue.name);
-        thread.setDaemon(true); // a program may end by closing its node
-        thread.start();
+        startPolling();
         awaitsNode = true;
         REPLACEABLE.add(this);
       }
     }
   }
 
+  private void startPolling() {
+    Thread thread = new Thread(this::resumeWithNextNode, "kvorum-resume-" + queue.name);
+    thread.setDaemon(true); // a program may end by closing its node
+    thread.start();
+  }
+
+  /* In the thread that opens a node or client, whose start must not fail for these workers. */
+  private void pollAgain() {
+    try {
+      startPolling();
+    } catch (OutOfMemoryError noThread) {
+      LOG.warn("queue {}: the workers cannot start again; call work() anew", queue.name, noThread);
+    }
+  }
+
+  /* Under the lock, so that stopped workers are never left waiting. */
+  private boolean waitsWithoutThread() {
+    synchronized (lock) {
+      return stopped.getCount() > 0 && OpenStores.deferIfNoneIsOpen(onNextOpen);
+    }
+  }
+
   /* A wrapper does not report that it has changed its node, so it is asked. */
   private void resumeWithNextNode() {
     long pause = FIRST_PAUSE_MILLIS;
-    while (!stopsWithin(pause)) {
+    while (!waitsWithoutThread() && !stopsWithin(pause)) {
       if (current().hasEnded() && leadsToOpenNode()) {
         try {
           startThreads();
