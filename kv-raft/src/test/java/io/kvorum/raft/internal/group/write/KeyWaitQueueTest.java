@@ -28,7 +28,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -43,7 +42,6 @@ final class KeyWaitQueueTest {
   private static final byte[] KEY = {1};
   private static final long PATIENT = TimeUnit.HOURS.toNanos(1);
   private static final CompletableFuture<String> DONE = CompletableFuture.completedFuture("");
-  private static final Predicate<TurnWrites> ANY = writes -> true;
 
   private final ManualClock clock = new ManualClock();
   private final Scheduler running = clock.scheduler();
@@ -67,7 +65,7 @@ final class KeyWaitQueueTest {
   }
 
   private static KeyWaitQueue.Place join(KeyWaitQueue node, long since) {
-    return node.join(KEY, since, ANY, PATIENT);
+    return node.join(KEY, since, any -> true, PATIENT);
   }
 
   @Test
@@ -194,7 +192,7 @@ final class KeyWaitQueueTest {
     KeyWaitQueue leader = node("n1", running);
     List<KeyWaitQueue.Place> places = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      places.add(leader.join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(10)));
+      places.add(leader.join(KEY, running.nanos(), any -> true, TimeUnit.SECONDS.toNanos(10)));
     }
     int served = 0;
     for (; !places.get(served).reached().isCompletedExceptionally(); served++) {
@@ -222,7 +220,7 @@ final class KeyWaitQueueTest {
     }
     clock.advance(Duration.ofMillis(1));
     KeyWaitQueue.Place young =
-        node("n3", running).join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(1));
+        node("n3", running).join(KEY, running.nanos(), any -> true, TimeUnit.SECONDS.toNanos(1));
     while (!young.reached().isDone()) {
       KeyWaitQueue.Place served =
           backlog.stream().filter(place -> place.reached().isDone()).findFirst().orElseThrow();
@@ -240,8 +238,9 @@ final class KeyWaitQueueTest {
     KeyWaitQueue.Place first = join(leader, running.nanos());
     assertThat(join(leader, running.nanos() - 1).reached()).isNotDone(); // and will never leave
     long time = TimeUnit.MILLISECONDS.toNanos(800);
-    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), ANY, time);
-    assertThat(leader.join(KEY, running.nanos(), ANY, time).reached()).isNotDone(); // a backlog
+    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), any -> true, time);
+    assertThat(leader.join(KEY, running.nanos(), any -> true, time).reached())
+        .isNotDone(); // a backlog
     clock.advance(Duration.ofMillis(100));
     first.leave(DONE, null);
     clock.advance(Duration.ofMillis(399));
@@ -257,7 +256,8 @@ final class KeyWaitQueueTest {
     for (int i = 0; i < 8; i++) {
       slow.add(join(leader, running.nanos()));
     }
-    KeyWaitQueue.Place hasty = leader.join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(1));
+    KeyWaitQueue.Place hasty =
+        leader.join(KEY, running.nanos(), any -> true, TimeUnit.SECONDS.toNanos(1));
     for (KeyWaitQueue.Place served : slow.subList(0, 2)) {
       clock.advance(Duration.ofMillis(200));
       served.leave(DONE, null);
@@ -274,12 +274,13 @@ final class KeyWaitQueueTest {
     KeyWaitQueue leader = node("n1", running);
     List<KeyWaitQueue.Place> batch = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
-      batch.add(leader.join(KEY, running.nanos(), ANY, TimeUnit.SECONDS.toNanos(10)));
+      batch.add(leader.join(KEY, running.nanos(), any -> true, TimeUnit.SECONDS.toNanos(10)));
     }
     batch.subList(0, 30).forEach(this::commitSlowly);
     List<KeyWaitQueue.Place> hasty = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      hasty.add(leader.join(KEY, running.nanos(), ANY, TimeUnit.MILLISECONDS.toNanos(millis)));
+      hasty.add(
+          leader.join(KEY, running.nanos(), any -> true, TimeUnit.MILLISECONDS.toNanos(millis)));
     }
     batch.subList(30, 43).forEach(this::commitSlowly);
 
@@ -295,7 +296,7 @@ final class KeyWaitQueueTest {
     List<KeyWaitQueue.Place> places = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       long time = i % 4 == 0 ? PATIENT : TimeUnit.SECONDS.toNanos(2);
-      places.add(leader.join(KEY, running.nanos(), ANY, time));
+      places.add(leader.join(KEY, running.nanos(), any -> true, time));
     }
     places.subList(0, 7).forEach(this::commitSlowly);
 
@@ -316,7 +317,7 @@ final class KeyWaitQueueTest {
     clock.advance(Duration.ofMillis(900));
     slow.leave(DONE, null);
     KeyWaitQueue.Place hasty =
-        leader.join(KEY, running.nanos(), ANY, TimeUnit.MILLISECONDS.toNanos(100));
+        leader.join(KEY, running.nanos(), any -> true, TimeUnit.MILLISECONDS.toNanos(100));
     clock.advance(Duration.ofMillis(49));
     next.leave(DONE, null);
     assertThat(hasty.reached()).isCompletedWithValue(null);
