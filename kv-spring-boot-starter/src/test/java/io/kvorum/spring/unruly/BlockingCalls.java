@@ -88,6 +88,7 @@ final class BlockingCalls {
   private final Stage stage;
   private final Map<ReplicatedKv, Sequence> sequences = new ConcurrentHashMap<>();
   private final Set<Long> numbers = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean isInRegistryLock = new AtomicBoolean();
   private final AtomicReference<HeldLock> lastHolder = new AtomicReference<>();
 
   BlockingCalls(Stage stage) {
@@ -125,9 +126,11 @@ final class BlockingCalls {
     calls.put("backup of all groups", this::groupsBackup);
     calls.put("move", this::move);
     calls.put("registry", this::registry);
+    calls.put("shared registry", this::sharedRegistry);
     calls.put("shedlock", BlockingCalls::shedLock);
     calls.put("session", BlockingCalls::session);
     calls.put("start and close", BlockingCalls::startAndClose);
+    calls.put("start and close a client", this::startAndCloseClient);
     calls.put("closing node", BlockingCalls::closingNode);
     calls.put("closing client", this::closingClient);
     calls.put("lone store", BlockingCalls::loneStore);
@@ -486,6 +489,22 @@ final class BlockingCalls {
     rivals.unlock();
   }
 
+  /* Threads of one process queue in memory, and a lock is reentrant for its thread. */
+  private void sharedRegistry(Play play) throws Exception {
+    Lock lock = stage.registry.obtain("of this process");
+    play.disturbed(
+        () -> {
+          lock.lock();
+          try {
+            assertThat(isInRegistryLock.getAndSet(true)).as("two holders").isFalse();
+            play.kv.counter(play.name).increment();
+          } finally {
+            isInRegistryLock.set(false);
+            lock.unlock();
+          }
+        });
+  }
+
   private static void shedLock(Play play) throws Exception {
     KvorumLockProvider provider = play.closable(new KvorumLockProvider(play.kv, PATIENCE));
     LockConfiguration job =
@@ -603,6 +622,16 @@ final class BlockingCalls {
           }
         });
     assertThat(play.own(loneNode(play)).kv().exists(play.key()) || !isWritten.get()).isTrue();
+  }
+
+  private void startAndCloseClient(Play play) throws Exception {
+    play.commits(
+        () -> {
+          try (KvorumClient client = stage.newClient()) {
+            client.kv().put(play.key(), play.key());
+          }
+        },
+        isDone -> assertThat(play.kv.exists(play.key())).isEqualTo(isDone));
   }
 
   private static void closingNode(Play play) throws Exception {

@@ -14,6 +14,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.spring.KvorumLockRegistry;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
@@ -47,6 +48,7 @@ final class Stage implements AutoCloseable {
 
   final Path folder;
   final KvorumClient client;
+  final KvorumLockRegistry registry;
   private final LocalCluster cluster;
 
   Stage(Path folder) {
@@ -68,6 +70,7 @@ final class Stage implements AutoCloseable {
         .putAll(FIXED_KEYS.stream().collect(Collectors.toMap(Function.identity(), Stage::valueOf)));
     LARGE.forEach((key, value) -> leader.kv().putStream(bytes(key), value.stream()));
     this.client = newClient();
+    this.registry = new KvorumLockRegistry(leader.kv(), PATIENCE);
   }
 
   List<KvNode> nodes() {
@@ -118,6 +121,7 @@ final class Stage implements AutoCloseable {
 
   @Override
   public void close() {
+    registry.close();
     client.close();
     cluster.close();
   }
