@@ -438,9 +438,19 @@ final class HotKeyTest {
   void aReadAtTheTimestampOfABodyAgreesWithIt(boolean sharded) {
     byte[] key = bytes("a/dated");
     ReplicatedKv kv = stores(sharded).get(0);
+    AtomicInteger runs = new AtomicInteger();
+    // A call whose last run has asked for its timestamp takes no pending writes, so only some ask.
     List<List<Long>> seen =
-        race(sharded, false, tx -> List.of(increment(tx, key) - 1, tx.readTimestamp()));
-    for (List<Long> one : seen) {
+        race(
+            sharded,
+            false,
+            tx ->
+                List.of(
+                    increment(tx, key) - 1,
+                    runs.incrementAndGet() % 3 == 0 ? tx.readTimestamp() : 0));
+    List<List<Long>> dated = seen.stream().filter(one -> one.get(1) != 0).toList();
+    assertThat(dated).isNotEmpty();
+    for (List<Long> one : dated) {
       byte[] then = kv.get(key, ReadOptions.at(one.get(1)));
       assertThat(then == null ? 0 : Codec.int64().decode(then)).isEqualTo(one.get(0));
     }
@@ -461,7 +471,10 @@ final class HotKeyTest {
               async,
               tx -> {
                 long next = increment(tx, key);
-                if (isAhead(next - 1, kv.get(key))) {
+                // In this thread the read would join the run, whose call then takes no pending
+                // writes.
+                var committed = CompletableFuture.supplyAsync(() -> kv.get(key), threads);
+                if (isAhead(next - 1, committed.join())) {
                   if (thrown.incrementAndGet() % 2 == 0) {
                     throw new AssertionError("not committed");
                   }
