@@ -35,7 +35,8 @@ class WaitingWorkersTest {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
-                System.getProperty("java.class.path"),
+                System.getProperty(
+                    "surefire.test.class.path", System.getProperty("java.class.path")),
                 Service.class.getName(),
                 folder.resolve("node").toString())
             .redirectErrorStream(true)
