@@ -2,7 +2,7 @@
 (* SPDX-License-Identifier: Apache-2.0
 
    The durability of one replica: its Raft log, its store, its checkpoints, and what a loss of power
-   leaves of them. The page durability.md, one folder above, explains it and the numbers D2
+   leaves of them. README.md explains it, and ../durability.md defines the invariants D2
    to D7. A configuration names a mode, the bounds, and at most one thing that is done wrong.
 
    Entry i of the log is the number i: which entry has an index was settled by Raft. Any fsynced entry
