@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup becomes a new group, and a damaged one becomes nothing. */
@@ -82,6 +83,10 @@ class BackupTest {
   }
 
   @Test
+  @DisabledIfEnvironmentVariable(
+      named = "KVORUM_WINE",
+      matches = "true",
+      disabledReason = "links: under Wine they are copies")
   void theNextBackupSharesWhatHasNotChanged() throws IOException {
     Path backups = folder.resolve("backups");
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
