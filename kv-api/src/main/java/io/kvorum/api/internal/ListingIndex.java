@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A secondary index of a map, through which a {@primaryKey KvListing} reads. Tables implement it.
- */
+/** A secondary index of a map, through which a {@link KvListing} reads. Tables implement it. */
 public interface ListingIndex {
   /** Of each component. */
   ComponentLayout LAYOUT = new ComponentLayout(-1, true);
@@ -18,7 +16,7 @@ public interface ListingIndex {
   /** The prefix of all entries of the index. */
   byte[] prefix();
 
-  /** A range that covers the index, its rows and its {@primaryKey #schemaKey}. */
+  /** A range that covers the index, its rows and its {@link #schemaKey}. */
   KeyRange scope();
 
   /** The prefix of the map. An entry's value after this prefix is the key of its row. */
@@ -50,7 +48,7 @@ public interface ListingIndex {
   /**
    * The keys of a row's entries; null if its value is damaged. Throws if the index cannot be used.
    *
-   * @param schema as for {@primaryKey #confirmation}
+   * @param schema as for {@link #confirmation}
    * @param primaryKey the value of these entries
    */
   @Nullable List<byte[]> entryKeys(byte @Nullable [] schema, byte[] primaryKey, byte[] row);
@@ -70,7 +68,7 @@ public interface ListingIndex {
   /**
    * Tells whether an entry counts, given the value of its row. Throws if the index cannot be used.
    *
-   * @param schema the value of {@primaryKey #schemaKey} in the snapshot from which the entries come
+   * @param schema the value of {@link #schemaKey} in the snapshot from which the entries come
    */
   BiPredicate<KeyValue, byte[]> confirmation(byte @Nullable [] schema);
 }
