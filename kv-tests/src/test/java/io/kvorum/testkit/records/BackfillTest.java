@@ -7,6 +7,9 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -16,8 +19,10 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.StepLoop;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
@@ -43,6 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 @Tag("slow")
 @Simulated
@@ -452,15 +458,63 @@ class BackfillTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  void aForgottenOutcomeIsLoggedIfItsStepHasCallbacks(boolean hasCallbacks) {
+    Logger logger = (Logger) LoggerFactory.getLogger(StepLoop.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    try (ThrowawayGroup group = ThrowawayGroup.start(2, StableLeader::patient)) {
+      filled(group.kv(), 5);
+      String follower = followerOf(group);
+      ReplicatedKv kv = group.kv().withTimeout(Duration.ofSeconds(3));
+      Instances.Link forgetting =
+          (method, store) -> {
+            if (!method.equals("outcomeOf")) {
+              return store.call();
+            } else if (group.cluster().running().size() == 1) {
+              group.cluster().start(follower);
+            }
+            assertThat(store.call()).isInstanceOf(RequestOutcome.Committed.class);
+            return new RequestOutcome.Forgotten();
+          };
+      Table<Integer, Item> table = open(Instances.through(kv, forgetting));
+      AtomicBoolean isStopped = new AtomicBoolean();
+      AtomicInteger told = new AtomicInteger();
+
+      table.backfill(
+          "raise",
+          (tx, item) -> {
+            table.in(tx).update(item.id(), Item::raise);
+            if (hasCallbacks) {
+              tx.onCommit(commit -> told.incrementAndGet());
+            }
+            if (!isStopped.getAndSet(true)) {
+              Instances.inAnotherThread(() -> group.cluster().stop(follower));
+            }
+          });
+
+      assertThat(rows(table)).allMatch(item -> item.raised() == 1);
+      assertThat(told).hasValue(0);
+      assertThat(log.list)
+          .filteredOn(event -> event.getFormattedMessage().contains("callbacks were skipped"))
+          .hasSize(hasCallbacks ? 1 : 0);
+    } finally {
+      logger.detachAppender(log);
+    }
+  }
+
+  private static String followerOf(ThrowawayGroup group) {
+    String leader = group.node().id();
+    return group.cluster().ids().stream().filter(id -> !id.equals(leader)).findAny().orElseThrow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   void theCallbacksOfAStepThatCommitsAfterItsTimeoutRunOnce(boolean wrapsTransactions) {
     try (ThrowawayGroup group = ThrowawayGroup.start(2, StableLeader::patient)) {
       filled(group.kv(), 5);
       LocalCluster cluster = group.cluster();
-      String follower =
-          cluster.ids().stream()
-              .filter(id -> !id.equals(group.node().id()))
-              .findAny()
-              .orElseThrow();
+      String follower = followerOf(group);
       ReplicatedKv kv = group.kv().withTimeout(Duration.ofSeconds(3));
       AtomicInteger questions = new AtomicInteger();
       Instances.Link healing =
