@@ -30,8 +30,11 @@ final class UnrulyCaller {
   /** Fewer than the calls need, so that the pool refuses some. */
   private static final int SPARE_THREADS = 4;
 
-  /** More than the pool can run, so that each waiting call has tasks queued behind it. */
+  /** More than the pool can run. */
   private static final int AT_ONCE = 12;
+
+  /** A pool's thread submits so many plays, because a wait runs only its own thread's tasks. */
+  private static final int BATCH = 3;
 
   private static final long STUCK_SECONDS = 180;
 
@@ -93,12 +96,17 @@ final class UnrulyCaller {
           }
         });
     Collections.shuffle(round, random);
-    for (Play play : round) {
-      acquire(1);
-      var unused = CompletableFuture.runAsync(() -> perform(play));
+    for (int first = 0; first < round.size(); first += BATCH) {
+      List<Play> batch = round.subList(first, Math.min(first + BATCH, round.size()));
+      acquire(batch.size());
+      ForkJoinPool.commonPool().execute(() -> batch.forEach(this::submit));
     }
     acquire(AT_ONCE);
     places.release(AT_ONCE);
+  }
+
+  private void submit(Play play) {
+    var unused = CompletableFuture.runAsync(() -> perform(play));
   }
 
   private void acquire(int count) throws InterruptedException {
