@@ -113,8 +113,14 @@ final class PostgresExportTest extends OneNodeFixture {
     export(0);
     assertThat(Files.readString(file))
         .isEqualTo(
-            "language,word,text\n,,\n\"id\",\"text\",\"\"\n"
-                + "\"language\",\"word\",\"+47 \"\"a\"\"\n\"\\.\"\n\"\n");
+            """
+            language,word,text
+            ,,
+            "id","text",""
+            "language","word","+47 ""a""
+            "\\."
+            "
+            """);
     kv.deletePrefix("rows/".getBytes(UTF_8));
     Table<Word, Entry> back = open(Entry.class, Word.class);
     run(0, "tables import --from postgres rows " + file);

@@ -140,7 +140,7 @@ final class PostgresValues {
   }
 
   private String time(LocalTime time) {
-    noteFraction(time.getNano());
+    noteFraction(time.get(ChronoField.NANO_OF_SECOND));
     return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
   }
 
@@ -179,7 +179,7 @@ final class PostgresValues {
 
   /* An interval's days vary in length, so they take only what its time cannot hold. */
   private String interval(Duration duration) {
-    noteFraction(duration.getNano());
+    noteFraction(duration.toNanosPart());
     if (fits(duration)) {
       return duration.toString();
     }
