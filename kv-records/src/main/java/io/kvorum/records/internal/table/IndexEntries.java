@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
