@@ -61,7 +61,7 @@ public final class Workers implements AutoCloseable {
     this.queue = queue;
     this.count = count;
     this.runner = runner;
-    this.loader = Daemons.callersLoader(queue.kv);
+    this.loader = Daemons.taskLoader(StoreInternals.of(queue.kv).classLoader());
     owner = StoreInternals.of(queue.kv).owner();
   }
 

@@ -34,7 +34,8 @@ public final class RetryLoop implements BackgroundTask {
 
   private RetryLoop(String name, ReplicatedKv kv, Attempt attempt) {
     this.kv = kv;
-    this.thread = Daemons.thread(name, Daemons.callersLoader(kv), () -> run(attempt));
+    ClassLoader loader = Daemons.taskLoader(StoreInternals.of(kv).classLoader());
+    this.thread = Daemons.thread(name, loader, () -> run(attempt));
   }
 
   /** Starts a loop that also ends when the store is closed. */

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.call;
 
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.StoreInternals;
 import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -41,9 +39,8 @@ public final class Daemons {
    * For a thread that runs only code which the calling thread has passed, such as a feed's handler.
    * This is the caller's loader, unless that of the store's node sees more.
    */
-  public static ClassLoader callersLoader(ReplicatedKv kv) {
+  public static ClassLoader taskLoader(ClassLoader ofNode) {
     ClassLoader callers = Thread.currentThread().getContextClassLoader();
-    ClassLoader ofNode = StoreInternals.of(kv).classLoader();
     return callers == null || isAncestor(callers, ofNode) || !sees(callers, Daemons.class)
         ? ofNode
         : callers;
