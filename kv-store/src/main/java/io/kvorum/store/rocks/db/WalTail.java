@@ -179,7 +179,8 @@ public final class WalTail {
   static int read(RandomAccessFile file, ByteBuffer block, long position) throws IOException {
     file.seek(position + block.position());
     while (block.hasRemaining()) {
-      int count = file.read(block.array(), block.position(), block.remaining());
+      int count =
+          file.read(block.array(), block.arrayOffset() + block.position(), block.remaining());
       if (count < 0) {
         break;
       }
