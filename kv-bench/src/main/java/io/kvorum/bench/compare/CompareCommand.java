@@ -153,6 +153,13 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   private boolean spread;
 
   @Option(
+      names = "--colocate",
+      description =
+          "Run PostgreSQL's terminals on the hosts of its servers, as many on each as Kvorum has on"
+              + " its replicas. They all call the primary. Default: all are on a fourth host.")
+  private boolean colocate;
+
+  @Option(
       names = "--warehouses",
       paramLabel = "N",
       description = "Warehouses of the tpcc workloads. Default: ${DEFAULT-VALUE}.")
@@ -305,6 +312,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       if (run.isEmpty()) {
         throw new BenchmarkFailedException("no system could be started", null);
       }
+      if (colocate && systems().contains(PeerSystem.POSTGRES)) {
+        run.note("postgres has its terminals placed like those of Kvorum (--colocate)");
+      }
       if (fixedWarmup > 0) {
         run.warmUp(fixedWarmup);
       }
@@ -338,14 +348,16 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     return Stream.concat(Stream.of("-Xmx" + heap), plan.jvmOptions().stream()).toList();
   }
 
-  private RunningSystem start(PeerSystem system, DelayProgram program, Path folder, Path results)
+  /** Starts a system, with its data in one folder and its logs in the other. */
+  RunningSystem start(PeerSystem system, DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
     List<String> jvm = new ArrayList<>(jvmOptions());
     jvm.addAll(List.of("-cp", PeerClassPath.of(system, earlier)));
     Path own = Files.createDirectory(folder.resolve(system.toString()));
     List<LoadCase> loads = cases().of(system);
     int replicas = system.replicas();
-    boolean hasClient = loads.stream().map(LoadCase::workload).anyMatch(system::usesClient);
+    Placement placement = new Placement(system, spread, colocate);
+    boolean hasClient = loads.stream().map(LoadCase::workload).anyMatch(placement::usesClient);
     int count = hasClient ? replicas + 1 : replicas;
     List<Integer> ports = FreePorts.choose(2 * replicas);
     DelayedHosts hosts = DelayedHosts.create(program, delays(), count);
@@ -373,7 +385,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       Path log = results.resolve(system + "-" + name + ".log");
       processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
     }
-    return new RunningSystem(system, processes, hosts, spread, loads);
+    return new RunningSystem(placement, processes, hosts, loads);
   }
 
   /* Kvorum's budget also holds its memtables and its log. So both miss their caches about as often. */

@@ -86,12 +86,6 @@ enum PeerSystem {
     return this == KVORUM_CLIENT;
   }
 
-  /** Whether the calls of this workload come from a client. */
-  boolean usesClient(Workload workload) {
-    return hasClient()
-        || (this == POSTGRES ? workload.hasTerminals() : workload.isAtClient() && runs(workload));
-  }
-
   /** Whether the system takes part in a workload that has terminals. */
   boolean runs(Workload workload) {
     return switch (this) {

@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The replicas of one system and its client, if any, a process each. Used by one thread. */
@@ -41,7 +40,7 @@ final class RunningSystem implements AutoCloseable {
   private final List<PeerProcess> processes;
   private final List<PeerProcess> replicas;
   private final DelayedHosts hosts;
-  private final boolean spread;
+  private final Placement placement;
   private final List<PeerProcess> leaderFirst;
   private final List<Probed> probed = new ArrayList<>();
   private final TpccDriver.@Nullable Loaded loaded;
@@ -51,19 +50,14 @@ final class RunningSystem implements AutoCloseable {
    *
    * @param processes just started, the client last; ended when this fails
    * @param hosts of the replicas; closed with them
-   * @param spread whether callers are distributed over all replicas, if the workload names none
    * @param cases that will be measured
    */
   RunningSystem(
-      PeerSystem system,
-      List<PeerProcess> processes,
-      DelayedHosts hosts,
-      boolean spread,
-      List<LoadCase> cases)
+      Placement placement, List<PeerProcess> processes, DelayedHosts hosts, List<LoadCase> cases)
       throws InterruptedException {
-    this.system = system;
+    this.system = placement.system();
     this.hosts = hosts;
-    this.spread = spread;
+    this.placement = placement;
     this.processes = List.copyOf(processes);
     this.replicas = this.processes.subList(0, system.replicas());
     this.leaderFirst = new ArrayList<>(replicas);
@@ -124,12 +118,7 @@ final class RunningSystem implements AutoCloseable {
 
   /** Whether the case needs callers at followers, and the followers would refuse them. */
   boolean cannotSpread(LoadCase load) {
-    return isSpread(load) && !system.servesAtAnyReplica();
-  }
-
-  private boolean isSpread(LoadCase load) {
-    return !system.usesClient(load.workload())
-        && (load.workload().isAtAllReplicas() || (spread && load.workload().isForAnyReplica()));
+    return placement.isSpread(load.workload()) && !system.servesAtAnyReplica();
   }
 
   /** The delays of this system, with the packets and fsyncs of some rounds. */
@@ -190,7 +179,7 @@ final class RunningSystem implements AutoCloseable {
     Held fsyncsBefore = hosts.fsyncs();
     Held readsBefore = hosts.reads();
     List<SharedRound.Replica> callers = new ArrayList<>();
-    callers(load, leader, followers).forEach(process -> callers.add(process::part));
+    callers(load.workload(), leader, followers).forEach(process -> callers.add(process::part));
     SharedRound shared = SharedRound.run(callers, load, seconds);
     RoundResult result = shared.sum();
     Held packets = hosts.packets().since(packetsBefore);
@@ -209,7 +198,7 @@ final class RunningSystem implements AutoCloseable {
       double used = cost.between(of(payers, before), of(payers, after));
       costs.put(cost, used / result.operations());
     }
-    if (isSpread(load) && load.workload().isJobs()) {
+    if (placement.isSpread(load.workload()) && load.workload().isJobs()) {
       long fewest =
           shared.parts().stream().mapToLong(part -> part.result().operations()).min().orElseThrow();
       costs.put(Cost.SMALLEST_SHARE, 100.0 * fewest / result.operations());
@@ -239,20 +228,10 @@ final class RunningSystem implements AutoCloseable {
   }
 
   private List<PeerProcess> callers(
-      LoadCase load, PeerProcess leader, List<PeerProcess> followers) {
-    Workload workload = load.workload();
-    if (system.usesClient(workload)) {
-      return List.of(client());
-    }
-    if (workload.isAtFollower() || workload == Workload.TPCC_FOLLOWERS) {
-      return followers;
-    }
-    if (workload.isCold() && !isSpread(load)) {
-      return followers.subList(0, 1);
-    }
-    return isSpread(load)
-        ? Stream.concat(Stream.of(leader), followers.stream()).toList()
-        : List.of(leader);
+      Workload workload, PeerProcess leader, List<PeerProcess> followers) {
+    return placement.usesClient(workload)
+        ? List.of(client())
+        : placement.replicas(workload, leader, followers);
   }
 
   /** Checks the consistency of the terminals' tables. Returns null if none were loaded. */
@@ -273,11 +252,16 @@ final class RunningSystem implements AutoCloseable {
   }
 
   private PeerProcess loader(Workload workload) throws InterruptedException {
-    return system.usesClient(workload) ? client() : awaitLeader();
+    return placement.usesClient(workload) ? client() : awaitLeader();
   }
 
   private Counts counts() {
-    return processes.stream().map(PeerProcess::latestCounts).reduce(Counts.NONE, Counts::plus);
+    return countsByHost().stream().reduce(Counts.NONE, Counts::plus);
+  }
+
+  /** The TPC-C transactions of each process up to the end of the latest round, the client last. */
+  List<Counts> countsByHost() {
+    return processes.stream().map(PeerProcess::latestCounts).toList();
   }
 
   /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */

@@ -45,7 +45,8 @@ public interface Database {
   void enqueue(DeliveryJob job);
 
   /**
-   * Starts workers that execute deliveries until they are closed, one at a time per warehouse.
+   * Starts workers that execute deliveries until they are closed. In each process they execute one
+   * at a time per warehouse.
    *
    * @param onFailure receives each failed attempt; the job is then retried
    */

@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A primary and two standbys, each started by the process of its host. A fourth process has no
- * server, and runs the terminals.
+ * A primary and two standbys, each started by the process of its host. Terminals run in those
+ * processes, or in a fourth one without a server. They always call the primary.
  *
  * <p>For jobs, a table is the queue, and the three hosts have workers. A worker deletes the oldest
  * row that is not locked, runs the handler, and commits.

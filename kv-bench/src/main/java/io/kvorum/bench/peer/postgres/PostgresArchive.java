@@ -25,8 +25,10 @@ final class PostgresArchive implements Archive, AutoCloseable {
 
   PostgresArchive(Endpoint primary) {
     sessions = new Sessions(primary, SETTINGS);
-    sessions.execute(TABLE.createStatement());
-    sessions.execute("CREATE INDEX ON documents (owner, revision, id)");
+    if (!sessions.exists(TABLE)) {
+      sessions.execute(TABLE.createStatement());
+      sessions.execute("CREATE INDEX ON documents (owner, revision, id)");
+    }
   }
 
   @Override

@@ -111,12 +111,14 @@ final class PostgresDatabase implements Database, AutoCloseable {
 
   private volatile @Nullable Workers workers;
 
-  /** Creates the tables. All terminals must use this object, because it wakes the workers. */
+  /** Creates the tables, unless they exist. The terminals of a process share this object. */
   PostgresDatabase(Endpoint primary) {
     sessions = new Sessions(primary);
-    TABLES.forEach(table -> sessions.execute(table.createStatement()));
-    sessions.execute("CREATE INDEX ON customers (warehouse, district, last, first)");
-    sessions.execute("CREATE INDEX ON orders (warehouse, district, customer, number)");
+    if (!sessions.exists(ITEMS)) {
+      TABLES.forEach(table -> sessions.execute(table.createStatement()));
+      sessions.execute("CREATE INDEX ON customers (warehouse, district, last, first)");
+      sessions.execute("CREATE INDEX ON orders (warehouse, district, customer, number)");
+    }
   }
 
   @Override
@@ -342,7 +344,8 @@ final class PostgresDatabase implements Database, AutoCloseable {
   }
 
   /**
-   * One thread per warehouse. Jobs are handed over in memory, so PostgreSQL pays for no polling.
+   * One thread per warehouse, for the jobs of this process. They are handed over in memory, so
+   * PostgreSQL pays for no polling.
    */
   private final class Workers {
     private final List<ExecutorService> threads;

@@ -43,11 +43,17 @@ final class PostgresRegister implements Register, AutoCloseable {
 
   private final Sessions sessions;
 
-  /** Creates the tables. Free space in the pages lets updates leave the indexes alone. */
+  /**
+   * Creates the tables, unless they exist. Free space in the pages lets updates leave the indexes
+   * alone.
+   */
   PostgresRegister(Endpoint primary) {
     sessions = new Sessions(primary);
-    TABLES.forEach(table -> sessions.execute(table.createStatement() + " WITH (fillfactor = 85)"));
-    sessions.execute("CREATE UNIQUE INDEX ON subscribers (number)");
+    if (!sessions.exists(TABLES.get(0))) {
+      TABLES.forEach(
+          table -> sessions.execute(table.createStatement() + " WITH (fillfactor = 85)"));
+      sessions.execute("CREATE UNIQUE INDEX ON subscribers (number)");
+    }
   }
 
   @Override

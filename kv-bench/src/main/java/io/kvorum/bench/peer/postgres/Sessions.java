@@ -45,6 +45,14 @@ final class Sessions implements AutoCloseable {
         });
   }
 
+  /** Whether this table exists. The process that loads the rows has created it for all others. */
+  boolean exists(SqlTable<?> table) {
+    String query = "SELECT to_regclass(?) IS NOT NULL";
+    return with(
+        session ->
+            session.autoCommit(sql -> sql.one(row -> row.getBoolean(1), query, table.name())));
+  }
+
   /** Inserts rows of one of these tables in one transaction. */
   void insert(List<SqlTable<?>> tables, List<? extends Record> rows) {
     SqlTable<?> table =
