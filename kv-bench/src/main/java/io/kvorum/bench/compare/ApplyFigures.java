@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * @param scores as JMH writes them
  */
-record ApplyFigures(String commit, JsonNode scores) {
+record ApplyFigures(PageResults.Origin origin, JsonNode scores) {
 
   /** Empty if the part has no results. */
   static Optional<ApplyFigures> read(Path results) throws IOException {
@@ -23,8 +23,7 @@ record ApplyFigures(String commit, JsonNode scores) {
     }
     return Optional.of(
         new ApplyFigures(
-            PageResults.read(results, part, PageResults.Origin.FILE, PageResults.Origin.class)
-                .commit(),
+            PageResults.read(results, part, PageResults.Origin.FILE, PageResults.Origin.class),
             PageResults.read(results, part, part.resultsFile(), JsonNode.class)));
   }
 
@@ -33,7 +32,7 @@ record ApplyFigures(String commit, JsonNode scores) {
     row(table, "raft family, single entries", "single");
     row(table, "raft family, batches of 64", "grouped");
     row(table, "direct family, fsynced in every mode", "direct");
-    return table + "\n\nThese are JMH's means, of commit " + commit + ".";
+    return table + "\n\nThese are JMH's means. " + origin.sentence(PagePart.APPLY);
   }
 
   private void row(PageTable table, String name, String method) {
@@ -44,11 +43,12 @@ record ApplyFigures(String commit, JsonNode scores) {
     return String.format(
         Locale.ROOT,
         "The store alone applies %s single entries a second in `sync` and %s in `nosync`:"
-            + " **about %.0f times as many**. For batches of 64 the factor is %.1f.",
+            + " **about %.0f times as many**. For batches of 64 the factor is %.1f%s.",
         text("single", "SYNC"),
         text("single", "NOSYNC"),
         score("single", "NOSYNC") / score("single", "SYNC"),
-        score("grouped", "NOSYNC") / score("grouped", "SYNC"));
+        score("grouped", "NOSYNC") / score("grouped", "SYNC"),
+        origin.inBrackets());
   }
 
   private String text(String method, String mode) {

@@ -33,6 +33,11 @@ record Figures(CompareReport report, boolean isDraft) {
             .mapToDouble(round -> round.result().latency().p50() / 1e3));
   }
 
+  /** The cost of an operation. */
+  Optional<Spread> cost(PeerSystem system, LoadCase load, Cost cost) {
+    return spread(rounds(system, load).values().stream().mapToDouble(round -> costOf(round, cost)));
+  }
+
   /** The rate of one system, divided by that of another. */
   Optional<Spread> ratio(PeerSystem system, PeerSystem other, LoadCase load) {
     return ratio(system, other, load, Figures::rate);
@@ -40,7 +45,7 @@ record Figures(CompareReport report, boolean isDraft) {
 
   /** The cost of an operation on one system, divided by that on another. */
   Optional<Spread> ratio(PeerSystem system, PeerSystem other, LoadCase load, Cost cost) {
-    return ratio(system, other, load, round -> round.costs().getOrDefault(cost, Double.NaN));
+    return ratio(system, other, load, round -> costOf(round, cost));
   }
 
   private Optional<Spread> ratio(
@@ -58,6 +63,10 @@ record Figures(CompareReport report, boolean isDraft) {
 
   private static double rate(Sample round) {
     return round.result().perSecond();
+  }
+
+  private static double costOf(Sample round, Cost cost) {
+    return round.costs().getOrDefault(cost, Double.NaN);
   }
 
   private Optional<Spread> spread(DoubleStream figures) {

@@ -13,8 +13,10 @@ import java.util.Optional;
 /** The results of {@link PagePart#LISTS}, as parts of the documents. */
 record ListFigures(Figures figures) {
 
-  /** The case of the README. A tight loop would hide what the counts cost to keep. */
-  static final LoadCase HEADLINE = LoadCase.of(new ListCase(ListRead.TOTAL, true));
+  /**
+   * The one case with rounds of full length. A tight loop would hide what the counts cost to keep.
+   */
+  static final LoadCase FULL_LENGTH = LoadCase.of(new ListCase(ListRead.TOTAL, true));
 
   String table() {
     PageTable table = new PageTable("ms for a call", "Kvorum", "PostgreSQL", "ratio of the rates");
@@ -25,23 +27,12 @@ record ListFigures(Figures figures) {
     return table.toString();
   }
 
-  /** The sentence of the README; empty without clean rounds. */
-  Optional<String> headline() {
-    return figures
-        .millis(LOCAL_SYNC, HEADLINE)
-        .map(
-            millis ->
-                "With local reads, counting a list's rows during writes takes "
-                    + millis.text(millis.median())
-                    + " ms.")
-        .flatMap(
-            time ->
-                ratio(HEADLINE).map(ratio -> time + " Its ratio to PostgreSQL is " + ratio + "."));
-  }
-
   /** The cases that lack a ratio. */
-  List<LoadCase> missing() {
-    return PagePart.LISTS.cases().all().stream().filter(load -> ratio(load).isEmpty()).toList();
+  List<String> missing() {
+    return PagePart.LISTS.cases().all().stream()
+        .filter(load -> ratio(load).isEmpty())
+        .map(LoadCase::toString)
+        .toList();
   }
 
   private Optional<String> ratio(LoadCase load) {

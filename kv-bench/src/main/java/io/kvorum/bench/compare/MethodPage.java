@@ -24,16 +24,14 @@ record MethodPage(List<PageResults> parts) {
     return Map.of("run", run(), "earlier", earlier());
   }
 
-  /** The facts that all parts share, and then each part's own. */
+  /** The facts that several parts share, and then each part's own. */
   String run() {
-    List<String> shared = new ArrayList<>(facts(parts.get(0)));
+    List<String> shared = new ArrayList<>(parts.size() > 1 ? facts(parts.get(0)) : List.of());
     parts.forEach(part -> shared.retainAll(facts(part)));
     List<String> paragraphs = new ArrayList<>(List.of(bullets(shared.stream())));
     for (PageResults part : parts) {
-      if (parts.size() > 1) {
-        paragraphs.add("### The part `" + part.part() + "`");
-        paragraphs.add(bullets(facts(part).stream().filter(fact -> !shared.contains(fact))));
-      }
+      paragraphs.add("### The part `" + part.part() + "`");
+      paragraphs.add(bullets(facts(part).stream().filter(fact -> !shared.contains(fact))));
       paragraphs.add(warmth(part.report()).toString());
     }
     return String.join("\n\n", paragraphs);
@@ -144,7 +142,7 @@ record MethodPage(List<PageResults> parts) {
 
   private String earlier() {
     if (parts.stream().allMatch(part -> part.earlier().isEmpty())) {
-      return "No earlier release was measured.";
+      return "";
     }
     PageTable table = new PageTable("load", "rate", "processor time of a call, all hosts");
     for (PageResults part : parts) {
@@ -161,6 +159,9 @@ record MethodPage(List<PageResults> parts) {
                             .map(Spread::asRatio)));
       }
     }
-    return table.toString();
+    return "### Compared with the earlier release\n\n"
+        + "The figures of the measured commit are divided by those of that release, both without"
+        + " local reads.\n\n"
+        + table;
   }
 }

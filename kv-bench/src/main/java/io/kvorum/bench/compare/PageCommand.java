@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.driver.Versions;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
@@ -13,7 +14,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,10 +33,11 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     description = {
       "Measures the figures of docs/benchmarks.md, and writes them into that page, the page on the"
-          + " method and the README. Takes about 50 minutes; needs git, PostgreSQL, and what"
+          + " method and the README. Takes about 70 minutes; needs git, PostgreSQL, and what"
           + " compare --standard needs. Each part keeps its results in a folder, so that one can be"
-          + " repeated. The published parts are standard, tables, lists and apply; the others only leave"
-          + " a report. --earlier adds a release to all but lists, apply, put-4k and records."
+          + " repeated. The published parts are standard, tables, tables-standard, sync-modes, lists"
+          + " and apply; the others only leave a report. --earlier adds a release to standard,"
+          + " tables, loopback, tpcc-loopback and tpcc-standard."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -61,7 +62,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
           "Measure only these, of: ${COMPLETION-CANDIDATES}. The others keep their saved results.")
   private List<PagePart> parts = List.of();
 
-  @Option(names = "--all", description = "Measure all parts, in about two hours.")
+  @Option(names = "--all", description = "Measure all parts, in about two and a half hours.")
   private boolean all;
 
   @Option(
@@ -84,7 +85,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       names = "--warmup-limit",
       paramLabel = "S",
       description =
-          "The longest warm-up of a system. Default: 150 in the part standard, otherwise 300.")
+          "The longest warm-up of a system. Default: 150 in the parts standard and sync-modes, otherwise 300.")
   private @Nullable Integer warmupLimit;
 
   @Option(
@@ -172,15 +173,19 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     return parts.isEmpty() ? PagePart.DEFAULT : parts;
   }
 
-  /** Writes the documents from saved results, once the lists or both comparisons have some. */
+  /**
+   * Writes the documents from saved results, once an independent part or both comparisons have
+   * some.
+   */
   void write(Path results, Path root, Path target) throws IOException {
     if (!saved && !Page.hasComparisons(results)) {
-      boolean hasLists = PageResults.exist(results, PagePart.LISTS);
+      boolean hasOthers =
+          PagePart.INDEPENDENT.stream().anyMatch(part -> PageResults.exist(results, part));
       say(
-          (hasLists ? "the other comparisons stay: their page" : "no page was written: it")
+          (hasOthers ? "the other comparisons stay: their page" : "no page was written: it")
               + " needs results for each of "
               + PagePart.COMPARISONS);
-      if (!hasLists) {
+      if (!hasOthers) {
         return;
       }
     }
@@ -196,17 +201,18 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
             + MethodPage.FILE
             + ")");
     stdout.flush();
-    Map<String, PagePart> missing = new LinkedHashMap<>();
-    page.missing().forEach(row -> missing.put(row.title(), row.part()));
-    page.missingLists().forEach(load -> missing.put(load.toString(), PagePart.LISTS));
+    Map<PagePart, List<String>> missing = page.missing();
     if (!missing.isEmpty()) {
       throw new BenchmarkFailedException(
           "figures are missing for "
-              + missing.keySet().stream().map(title -> "\"" + title + "\"").toList()
+              + missing.values().stream()
+                  .flatMap(List::stream)
+                  .map(title -> "\"" + title + "\"")
+                  .toList()
               + ", which lack "
               + Figures.MIN_ROUNDS
               + " warm, undisturbed rounds; "
-              + again(missing.values().stream().distinct().toList()),
+              + again(List.copyOf(missing.keySet())),
           null);
     }
   }
@@ -214,7 +220,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
   /** A part that fails does not keep the later parts from being measured. */
   private void measure(List<PagePart> wanted, Path root, Path results) throws Exception {
     wanted.stream().flatMap(part -> part.systems().stream()).forEach(this::checkAvailable);
-    PageResults.Origin origin = new PageResults.Origin(commit(root), command());
+    PageResults.Origin origin = new PageResults.Origin(commit(root), command(), release());
     long begin = System.nanoTime();
     List<PagePart> failed = new ArrayList<>();
     for (int i = 0; i < wanted.size(); i++) {
@@ -279,8 +285,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
         List.of(
             "--rounds=" + Objects.requireNonNullElse(rounds, isPublished ? Figures.MIN_ROUNDS : 3),
             "--seconds=" + Objects.requireNonNullElse(seconds, isPublished ? 3 : 30),
-            "--warmup-limit="
-                + Objects.requireNonNullElse(warmupLimit, part == PagePart.STANDARD ? 150 : 300),
+            "--warmup-limit=" + Objects.requireNonNullElse(warmupLimit, part.warmupLimit()),
             "--steal-retries=" + stealRetries);
     List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));
@@ -306,6 +311,11 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   private static String again(List<PagePart> parts) {
     return "repeat with --parts " + String.join(",", parts.stream().map(String::valueOf).toList());
+  }
+
+  /** The release that this build is, or leads to: 0.10 for 0.10.0-SNAPSHOT. */
+  private static String release() {
+    return Versions.of("kvorum").replaceFirst("([.]0)?(-SNAPSHOT)?$", "");
   }
 
   /** The last commit that has changed the measured code. This command itself changes documents. */

@@ -37,6 +37,19 @@ enum PagePart {
       List.of(KVORUM, PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES),
       tablesCases(),
       List.of()),
+  TABLES_STANDARD(
+      "tables-standard",
+      List.of(PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES),
+      new Cases(
+          PageRow.loads(PageRow.TATP, PageRow.ROW_BY_KEY, PageRow.TPCC, PageRow.TPCC_LEADER),
+          PageRow.loads(PageRow.ROW_BY_KEY),
+          Map.of()),
+      List.of("--standard", "--colocate")),
+  SYNC_MODES(
+      "sync-modes",
+      List.of(KVORUM, PeerSystem.KVORUM_NOSYNC, KVORUM_NOWAL),
+      Cases.alike(PageRow.loads(PageRow.PUT)),
+      List.of("--standard", "--spread")),
   LISTS("lists", List.of(PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES), listsCases(), List.of()),
   LOOPBACK("loopback", List.of(KVORUM_NOWAL, RHEAKV, ETCD), loopbackCases(), List.of()),
   APPLY("apply", List.of(), Cases.alike(List.of()), List.of()),
@@ -59,13 +72,17 @@ enum PagePart {
   RECORDS("records", List.of(KVORUM, PeerSystem.POSTGRES), recordsCases(), List.of());
 
   /** The parts of the {@link Page}, which are measured when none is named. */
-  static final List<PagePart> DEFAULT = List.of(STANDARD, TABLES, LISTS, APPLY);
+  static final List<PagePart> DEFAULT =
+      List.of(STANDARD, TABLES, TABLES_STANDARD, SYNC_MODES, LISTS, APPLY);
 
   /**
-   * The parts with {@link PageRow}s. Their systems are Kvorum, Kvorum with local reads, and the
-   * peer.
+   * The parts that share the chart, and are published together. Their systems are Kvorum, Kvorum
+   * with local reads, and the peer.
    */
   static final List<PagePart> COMPARISONS = List.of(STANDARD, TABLES);
+
+  /** The runs of {@code compare} that are published without any other part. */
+  static final List<PagePart> INDEPENDENT = List.of(TABLES_STANDARD, SYNC_MODES, LISTS);
 
   private final String text;
 
@@ -106,7 +123,7 @@ enum PagePart {
   private static Cases listsCases() {
     List<LoadCase> all = ListCase.ALL.stream().map(LoadCase::of).toList();
     return new Cases(
-        all, all.stream().filter(load -> !load.equals(ListFigures.HEADLINE)).toList(), Map.of());
+        all, all.stream().filter(load -> !load.equals(ListFigures.FULL_LENGTH)).toList(), Map.of());
   }
 
   private static Cases loopbackCases() {
@@ -145,7 +162,12 @@ enum PagePart {
 
   /** Whether {@code --earlier} adds a system to this part. */
   boolean takesEarlier() {
-    return this != LISTS && this != APPLY && this != PUT_4K && this != RECORDS;
+    return !INDEPENDENT.contains(this) && this != APPLY && this != PUT_4K && this != RECORDS;
+  }
+
+  /** The default limit of a system's warm-up, in seconds. */
+  int warmupLimit() {
+    return this == STANDARD || this == SYNC_MODES ? 150 : 300;
   }
 
   /** The minutes that a published part takes on two cores, with an earlier release; otherwise 0. */
@@ -153,6 +175,8 @@ enum PagePart {
     return switch (this) {
       case STANDARD -> 16;
       case TABLES -> 27;
+      case TABLES_STANDARD -> 12;
+      case SYNC_MODES -> 6;
       case LISTS -> 7;
       case APPLY -> 2;
       default -> 0;

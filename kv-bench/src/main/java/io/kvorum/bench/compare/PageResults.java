@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import static java.util.stream.Collectors.joining;
+
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.io.IOException;
@@ -8,19 +10,49 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The saved results of one published comparison.
  *
- * @param part for the methods on systems and rows, one of {@link PagePart#COMPARISONS}
+ * @param part for the methods on systems and rows, one that has {@link PageRow}s. Its last two
+ *     systems are Kvorum with local reads and the peer
  */
 record PageResults(PagePart part, Origin origin, Figures figures) {
 
-  /** What a part was measured with. It is saved before the part's results. */
-  record Origin(String commit, String command) {
+  /**
+   * What a part was measured with. It is saved before the part's results.
+   *
+   * @param release such as 0.10; null in results that a release before 0.10 has saved
+   */
+  record Origin(String commit, String command, @Nullable String release) {
 
     static final String FILE = "origin.json";
+
+    private static final Pattern RELEASE = Pattern.compile("Measured on release ([^,]+),");
+
+    /** The sentence below the table of a part. */
+    String sentence(PagePart part) {
+      List<PagePart> parts =
+          PagePart.COMPARISONS.contains(part) ? PagePart.COMPARISONS : List.of(part);
+      return "Measured on "
+          + (release == null ? "" : "release " + release + ", ")
+          + ("commit " + commit + ". To repeat it, run `./kv bench page --parts ")
+          + parts.stream().map(String::valueOf).collect(joining(","))
+          + "`.";
+    }
+
+    /** The release that a {@link #sentence} in this text names. */
+    static Optional<String> releaseIn(String text) {
+      return RELEASE.matcher(text).results().map(found -> found.group(1)).findFirst();
+    }
+
+    /** The release, for the end of a sentence. */
+    String inBrackets() {
+      return release == null ? "" : " (release " + release + ")";
+    }
   }
 
   /** Reads a part's folder, and refuses the figures of inconsistent tables. */
@@ -50,11 +82,11 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
   }
 
   PeerSystem kvorum(boolean localReads) {
-    return part.systems().get(localReads ? 1 : 0);
+    return part.systems().get(localReads ? part.systems().size() - 2 : 0);
   }
 
   PeerSystem peer() {
-    return part.systems().get(2);
+    return part.systems().get(part.systems().size() - 1);
   }
 
   String peerName() {
@@ -70,6 +102,9 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
 
   /** The settings of local reads with which a row is measured. */
   List<Boolean> localReads(PageRow row) {
+    if (kvorum(false) == kvorum(true)) {
+      return List.of(true);
+    }
     return part.cases().of(kvorum(true)).contains(row.load())
         ? List.of(false, true)
         : List.of(false);
@@ -79,8 +114,45 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
     return figures.ratio(kvorum(localReads), peer(), row.load());
   }
 
+  /** The part's table, with its origin. */
+  String table() {
+    String table =
+        switch (part) {
+          case LISTS -> new ListFigures(figures).table();
+          case SYNC_MODES -> new SyncModeFigures(this).table();
+          default -> peerTable();
+        };
+    return table + "\n\n" + origin.sentence(part);
+  }
+
+  private String peerTable() {
+    PageTable table =
+        new PageTable("calls a second", "Kvorum", peerName(), "ratio", "ratio by the busiest host");
+    for (PageRow row : PageRow.of(part)) {
+      for (boolean localReads : localReads(row)) {
+        PeerSystem kvorum = kvorum(localReads);
+        table.row(
+            row.title(localReads),
+            figures.rate(kvorum, row.load()),
+            figures.rate(peer(), row.load()),
+            toPeer(row, localReads).map(Spread::asRatio),
+            figures.ratio(peer(), kvorum, row.load(), Cost.BUSIEST_PROCESSOR).map(Spread::asRatio));
+      }
+    }
+    return table.toString();
+  }
+
+  /** The titles of the rows that lack a figure. */
+  List<String> missing() {
+    return switch (part) {
+      case LISTS -> new ListFigures(figures).missing();
+      case SYNC_MODES -> new SyncModeFigures(this).missing();
+      default -> lackingRatios().stream().map(PageRow::title).toList();
+    };
+  }
+
   /** The rows that lack a ratio to the peer, or to the earlier release. */
-  List<PageRow> missing() {
+  private List<PageRow> lackingRatios() {
     return PageRow.of(part).stream()
         .filter(
             row ->

@@ -17,6 +17,7 @@ enum PageRow {
   TATP("TATP mix (80 % reads)", Workload.TATP, 18),
   TATP_CLIENT("TATP mix at a client", Workload.TATP_CLIENT, 18),
   TPCC("TPC-C mix", Workload.TPCC_SPREAD, 8),
+  TPCC_LEADER("TPC-C mix at the leader", Workload.TPCC, 8),
   TPCC_CLIENT("TPC-C mix at a client", Workload.TPCC_CLIENT, 8);
 
   private final String title;
@@ -31,7 +32,7 @@ enum PageRow {
 
   /** The rows of a part; none if it has no table. */
   static List<PageRow> of(PagePart part) {
-    return Stream.of(values()).filter(row -> row.part() == part).toList();
+    return Stream.of(values()).filter(row -> part.cases().all().contains(row.load())).toList();
   }
 
   static List<LoadCase> loads(PageRow... rows) {
@@ -42,11 +43,11 @@ enum PageRow {
     return title;
   }
 
-  LoadCase load() {
-    return LoadCase.closed(workload, callers);
+  String title(boolean localReads) {
+    return title + (localReads ? ", local reads" : "");
   }
 
-  PagePart part() {
-    return workload.hasTerminals() ? PagePart.TABLES : PagePart.STANDARD;
+  LoadCase load() {
+    return LoadCase.closed(workload, callers);
   }
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A table in Markdown. */
 final class PageTable {
@@ -22,12 +24,13 @@ final class PageTable {
     text.append("|\n");
   }
 
-  /** Adds the row with this first cell as it stands in a document, if it does. */
-  void keep(String title, String document) {
-    document
-        .lines()
-        .filter(line -> line.startsWith("| " + title + " |"))
-        .forEach(line -> text.append(line).append('\n'));
+  /** The cells of each row of the table in this text, without the titles. */
+  static List<List<String>> rows(String text) {
+    return text.lines()
+        .filter(line -> line.startsWith("| "))
+        .skip(1)
+        .map(line -> Stream.of(line.substring(1).split("[|]", -1)).map(String::strip).toList())
+        .toList();
   }
 
   @Override

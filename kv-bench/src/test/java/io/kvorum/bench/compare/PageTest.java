@@ -43,6 +43,7 @@ final class PageTest {
   /** How many times as fast as Kvorum each system is. */
   private static final Map<PeerSystem, Double> SPEEDS =
       Map.of(
+          PeerSystem.KVORUM_NOSYNC, 1.25,
           PeerSystem.KVORUM_LOCAL, 4.0,
           PeerSystem.LOCAL_SYNC, 40.0,
           PeerSystem.RHEAKV, 0.8,
@@ -52,14 +53,16 @@ final class PageTest {
   private static final Map<String, List<String>> BLOCKS =
       Map.of(
           "README.md",
-          List.of("speed", "total", "contended", "apply"),
+          List.of("speed", "apply", "sync-modes"),
           Page.FILE,
-          List.of("summary", "standard", "tables", "lists", "apply"),
+          List.of("standard", "tables-standard", "tables", "lists", "apply", "sync-modes"),
           MethodPage.FILE,
-          List.of("run", "earlier", "lists"));
+          List.of("run", "earlier", "tables-standard", "sync-modes", "lists"));
 
   private static final String TPCC_ROW =
       "| TPC-C mix | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.50 (0.50-0.50) |";
+
+  private static final Path ROOT = Path.of("..");
 
   @TempDir Path results;
   @TempDir Path source;
@@ -96,9 +99,7 @@ final class PageTest {
   void thePageHasRatesWithRangesAndRatiosWithinRounds() throws IOException {
     assertThat(write(Page.FILE))
         .contains(
-            "With local reads, Kvorum gets a row at **20** times PostgreSQL's rate, and runs YCSB B"
-                + " at **5.0** times RheaKV's rate. ",
-            "runs contended transactions at only **0.50** of PostgreSQL's rate.",
+            "Measured on release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts standard,tables`.",
             TPCC_ROW,
             "| TPC-C mix, local reads | 160,000 ",
             "| puts, 24 in flight, local reads | 16,000 (4,000-28,000) | 3,200 (800-5,600) | 5.0 (5.0-5.0) |",
@@ -107,20 +108,110 @@ final class PageTest {
   }
 
   @Test
-  void theReadmeHasRowsWithLocalReadsAndTellsTheLoss() throws IOException {
-    assertThat(write("README.md"))
-        .contains("without local reads, run at only **0.50** of PostgreSQL's rate.")
-        .contains("With local reads, they run at **20** times PostgreSQL's rate.")
-        .contains(
-            """
-            |---|---|---|---|
-            | a row by its key, local reads | 160,000 | PostgreSQL | 20 (20-20) |
-            | YCSB B (95 % gets), 24 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
-            | puts, 192 in flight, local reads | 16,000 | RheaKV | 5.0 (5.0-5.0) |
-            | TATP mix (80 % reads), local reads | 160,000 | PostgreSQL | 20 (20-20) |
+  void theReadmeHasRowsWithLocalReadsAndTheLowestRatio() throws IOException {
+    String readme = write("README.md");
 
-            """,
-            "28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 times");
+    assertThat(PageTable.rows(readme))
+        .map(cells -> String.join("; ", cells.subList(0, 3)) + "; " + cells.get(4))
+        .containsExactly(
+            "a row by its key, local reads; 160,000 a second; 20 (20-20); 0.3",
+            "YCSB B (95 % gets), 24 in flight, local reads; 16,000 a second; 5.0 (5.0-5.0); 0.3",
+            "TATP mix (80 % reads), local reads; 160,000 a second; 20 (20-20); 0.3",
+            "puts, 192 in flight, local reads; 16,000 a second; 5.0 (5.0-5.0); 0.3",
+            "puts, 24 in flight, local reads; 16,000 a second; 5.0 (5.0-5.0); 0.3",
+            "TPC-C mix, local reads; 160,000 a second; 20 (20-20); 0.3",
+            "a row by its key; 4,000 a second; 0.50 (0.50-0.50); 0.3");
+    assertThat(readme)
+        .contains("28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 ");
+  }
+
+  @Test
+  void theLowestRatioMayBeThatOfATableWithoutResults() throws IOException {
+    MarkedDocument page = new MarkedDocument(source.resolve(Page.FILE));
+    page.fill(
+        "lists",
+        """
+        | ms for a call | Kvorum | PostgreSQL | ratio of the rates |
+        |---|---|---|---|
+        | fast | 0.02 (0.02-0.03) | 22 (12-23) | 1,100 (378-1,200) |
+        | slow | 59 (53-98) | 12 (12-22) | inconclusive: 0.21 (0.19-1.30) |
+        | disturbed | - | - | - |
+
+        Measured on release 0.2, commit abc.
+        """);
+    Files.writeString(source.resolve(Page.FILE), page.toString());
+
+    assertThat(write("README.md"))
+        .containsPattern("\\| slow \\| 59 ms \\| inconclusive: 0.21 .* \\| 0.2 \\|\n\n");
+  }
+
+  @Test
+  void thePartsWithDelaysFillTheirBlocksAndLeaveTheOlderTables() throws IOException {
+    Files.delete(results.resolve("standard/compare.json"));
+    Files.delete(results.resolve("apply/apply.json"));
+    for (PagePart part : List.of(PagePart.TABLES_STANDARD, PagePart.SYNC_MODES)) {
+      save(part, report(part, system -> system));
+    }
+
+    command("--parts=tables-standard,sync-modes").write(results, ROOT, tree);
+
+    MarkedDocument before = new MarkedDocument(ROOT.resolve(Page.FILE));
+    MarkedDocument page = new MarkedDocument(tree.resolve(Page.FILE));
+    for (String older : List.of("standard", "tables", "lists", "apply")) {
+      assertThat(page.block(older)).isEqualTo(before.block(older));
+    }
+    assertThat(tree.resolve("docs").resolve(Page.CHART)).doesNotExist();
+    assertThat(PageTable.rows(page.block("tables-standard")))
+        .allMatch(cells -> cells.get(3).equals("20 (20-20)"))
+        .map(cells -> cells.get(0))
+        .containsExactly(
+            "a row by its key, local reads",
+            "TATP mix (80 % reads), local reads",
+            "TPC-C mix, local reads",
+            "TPC-C mix at the leader, local reads");
+    assertThat(page.block("sync-modes"))
+        .contains(
+            "| nosync | 5,000 (1,250-8,750) | 1.25 (1.25-1.25) | 16 (9-64) | 1,600 (914-6,400) |",
+            "release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts sync-modes`.");
+    assertThat(tree.resolve("README.md"))
+        .content()
+        .contains(
+            "| TPC-C mix, local reads | 160,000 a second | 20 (20-20) | PostgreSQL, [with delays]",
+            "is **1.25 (1.25-1.25)** in `nosync`, and **about equal: 1.00 (1.00-1.00)** in `nowal`")
+        .doesNotContain("| TPC-C mix |");
+    assertThat(tree.resolve(MethodPage.FILE))
+        .content()
+        .contains("### The part `tables-standard`", "### The part `sync-modes`");
+  }
+
+  @Test
+  void thePartsWithDelaysSpreadTheCallersOfAllSystems() {
+    assertThat(command().options(PagePart.TABLES_STANDARD, results))
+        .contains("--standard", "--colocate", "--systems=local-sync,postgres");
+    assertThat(command().options(PagePart.SYNC_MODES, results))
+        .contains("--standard", "--spread", "--systems=kvorum,kvorum-nosync,kvorum-nowal");
+    assertThat(command().options(PagePart.TABLES, results)).doesNotContain("--colocate");
+  }
+
+  @Test
+  void syncModesWithTooFewRoundsGiveTheReadmeNoSentence() throws IOException {
+    save(PagePart.SYNC_MODES, report(PagePart.SYNC_MODES, PageTest::withoutFirstSample));
+
+    assertThatThrownBy(() -> write(Page.FILE)).hasMessageEndingWith("--parts sync-modes");
+    assertThat(new MarkedDocument(tree.resolve("README.md")).block("sync-modes")).isBlank();
+  }
+
+  private static SystemResult withoutFirstSample(SystemResult system) {
+    return result(system.system(), true, system.samples().stream().skip(1).toList(), null);
+  }
+
+  @Test
+  void resultsThatNameNoReleaseAreStillPublished() throws IOException {
+    Files.writeString(
+        results.resolve("tables").resolve(PageResults.Origin.FILE),
+        "{\"commit\": \"def5678\", \"command\": \"./kv bench page\"}");
+
+    assertThat(write(Page.FILE)).contains(TPCC_ROW, "Measured on commit def5678.");
   }
 
   @Test
@@ -136,7 +227,7 @@ final class PageTest {
 
   @Test
   void theChartHasABarForEachRatioAndLossesPointLeft() throws Exception {
-    assertThat(write(Page.FILE)).contains("](" + Page.CHART + ")");
+    write(Page.FILE);
     NodeList rectangles =
         DocumentBuilderFactory.newInstance()
             .newDocumentBuilder()
@@ -178,14 +269,13 @@ final class PageTest {
           samples.add(sample(7, 1, errors, new Disturbance(load, 1, compiled, stolen)));
         });
 
-    assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+    assertThat(missing(false)).containsExactly(PageRow.TPCC.title());
     assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
     assertThat(tree.resolve(Page.FILE))
         .content()
-        .contains("| TPC-C mix | - | 8,000 (2,000-14,000) | - | - |")
-        .doesNotContain("contended");
-    assertThat(tree.resolve("README.md")).content().doesNotContain("TPC-C");
-    assertThat(Page.read(results, true).missing()).as("of a draft").isEmpty();
+        .contains("| TPC-C mix | - | 8,000 (2,000-14,000) | - | - |");
+    assertThat(tree.resolve("README.md")).content().doesNotContain("| TPC-C mix |");
+    assertThat(missing(true)).as("of a draft").isEmpty();
   }
 
   @Test
@@ -199,7 +289,7 @@ final class PageTest {
   void afterAnUnfinishedWarmUpOnlyTheCaseThatStillCompilesIsLeftOut() throws IOException {
     changeKvorum(false, PageTest::addLongCompilation);
 
-    assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+    assertThat(missing(false)).containsExactly(PageRow.TPCC.title());
   }
 
   @Test
@@ -209,10 +299,10 @@ final class PageTest {
     assertThat(tree.resolve(MethodPage.FILE)).content().contains("lost at least 7 %");
 
     changeKvorum(true, samples -> steal(samples, 0.11, PageRow.TPCC.load()::equals));
-    assertThat(Page.read(results, false).missing()).containsExactly(PageRow.TPCC);
+    assertThat(missing(false)).containsExactly(PageRow.TPCC.title());
 
     changeKvorum(true, samples -> steal(samples, 0.07, load -> true));
-    assertThat(Page.read(results, false).missing()).as("on a busy host").contains(PageRow.TPCC);
+    assertThat(missing(false)).as("on a busy host").contains(PageRow.TPCC.title());
   }
 
   private static void steal(List<Sample> samples, double share, Predicate<LoadCase> of) {
@@ -237,8 +327,7 @@ final class PageTest {
         PagePart.TABLES,
         report(PagePart.TABLES, system -> result(system.system(), true, system.samples(), null)));
 
-    assertThat(Page.read(results, false).missing())
-        .containsExactly(PageRow.TPCC, PageRow.TPCC_CLIENT);
+    assertThat(missing(false)).containsExactly(PageRow.TPCC.title(), PageRow.TPCC_CLIENT.title());
   }
 
   @Test
@@ -265,16 +354,23 @@ final class PageTest {
     }
   }
 
-  /** The table of cold loads comes from {@code compare}, and its section says how it was made. */
   @Test
-  void theRealDocumentsHaveAllMarksAndNoOtherTableByHandThanThatOfColdLoads() throws IOException {
-    save(PagePart.LISTS, report(PagePart.LISTS, system -> system));
-    Page.read(results, false).write(Path.of(".."), tree);
+  void theRealDocumentsHaveAllMarksAndNoTableByHand() throws IOException {
+    for (PagePart part : PagePart.INDEPENDENT) {
+      save(part, report(part, system -> system));
+    }
+    Page.read(results, false).write(ROOT, tree);
 
-    assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW);
-    assertThat(unmarked(tree.resolve(Page.FILE)))
-        .containsOnlyOnce("\n|---")
-        .containsPattern("\n\\| cold load \\|.*\n\\|---");
+    assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW, "](" + Page.CHART + ")");
+    assertThat(unmarked(tree.resolve(Page.FILE))).doesNotContain("\n|---");
+  }
+
+  @Test
+  void theRealReadmeQuotesTheRealPage() throws IOException {
+    Headlines headlines = new Headlines(new MarkedDocument(ROOT.resolve(Page.FILE)));
+
+    assertThat(new MarkedDocument(ROOT.resolve("README.md")).block("speed"))
+        .isEqualToIgnoringWhitespace(headlines.table());
   }
 
   @Test
@@ -298,19 +394,13 @@ final class PageTest {
     assertThat(write(Page.FILE))
         .contains(TPCC_ROW, "| a first total | 0.50 (0.29-2.00) | 10 (6-40) | 20 (20-20) |");
     String readme = write("README.md");
-    assertThat(readme).contains("during writes takes 0.50 ms. Its ratio to PostgreSQL is 20 (");
     others.write(tree, tree);
     assertThat(tree.resolve("README.md")).hasContent(readme);
   }
 
   @Test
   void listsWithTooFewRoundsAreReported() throws IOException {
-    save(
-        PagePart.LISTS,
-        report(
-            PagePart.LISTS,
-            system ->
-                result(system.system(), true, system.samples().stream().skip(1).toList(), null)));
+    save(PagePart.LISTS, report(PagePart.LISTS, PageTest::withoutFirstSample));
 
     assertThatThrownBy(() -> write(Page.FILE))
         .hasMessageContainingAll("[\"a first total\"]", "--parts lists");
@@ -332,13 +422,7 @@ final class PageTest {
         samples ->
             samples.add(0, sample(1, 2.2, 0, new Disturbance(PageRow.TPCC.load(), 1, 0, 0))));
 
-    assertThat(write(Page.FILE))
-        .contains(
-            "transactions at an **inconclusive** 0.50 (0.50-1.10) of PostgreSQL's rate.",
-            "| inconclusive: 0.50 (0.50-1.10) |");
-    assertThat(write("README.md"))
-        .contains("run at an **inconclusive** 0.50")
-        .doesNotContain("about equal");
+    assertThat(write(Page.FILE)).contains("| inconclusive: 0.50 (0.50-1.10) |");
     assertThat(write("docs/" + Page.CHART)).containsOnlyOnce("inconclusive");
   }
 
@@ -375,10 +459,10 @@ final class PageTest {
 
   @Test
   void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
-    PageCommand command = command("--minutes=52");
+    PageCommand command = command("--minutes=70");
 
     assertThat(command.limitSeconds(PagePart.DEFAULT, 0)).isEqualTo(15 * 60);
-    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(41 * 60);
+    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(59 * 60);
     assertThat(command().limitSeconds(PagePart.DEFAULT, 0)).isInfinite();
   }
 
@@ -393,6 +477,10 @@ final class PageTest {
   void aBadOptionIsRefused(String options) {
     assertThatThrownBy(command(options.split(" ", -1))::call)
         .isInstanceOf(CommandLine.ParameterException.class);
+  }
+
+  private List<String> missing(boolean isDraft) throws IOException {
+    return Page.read(results, isDraft).missing().values().stream().flatMap(List::stream).toList();
   }
 
   private String write(String file) throws IOException {
@@ -415,7 +503,7 @@ final class PageTest {
     Json.write(folder.resolve(part.resultsFile()), content);
     Json.write(
         folder.resolve(PageResults.Origin.FILE),
-        new PageResults.Origin("abc1234", "./kv bench page --minutes 45"));
+        new PageResults.Origin("abc1234", "./kv bench page --minutes 45", "0.3"));
   }
 
   private void changeKvorum(boolean warm, Consumer<List<Sample>> change) throws IOException {
@@ -488,7 +576,13 @@ final class PageTest {
     return new Sample(
         round,
         new RoundResult(100, 1_000 * speed, errors, null, 0, latency, latency),
-        Map.of(Cost.BUSIEST_PROCESSOR, 600 / speed, Cost.TOTAL_PROCESSOR, 900 / speed),
+        Map.of(
+            Cost.BUSIEST_PROCESSOR,
+            600 / speed,
+            Cost.TOTAL_PROCESSOR,
+            900 / speed,
+            Cost.DISK,
+            8_000 / speed),
         disturbance);
   }
 
