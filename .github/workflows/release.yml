@@ -1,6 +1,6 @@
 name: release
 
-# docs/design/releasing.md lists the settings that this workflow reads.
+# CONTRIBUTING.md lists the settings that this workflow reads.
 on:
   push:
     tags: ['v*']
