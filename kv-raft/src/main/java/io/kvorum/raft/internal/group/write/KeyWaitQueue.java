@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * while the log answers the callers before it. Under overload the oldest caller is always near its
  * deadline. It is refused early enough that the next one has time for its commit, and gets no
  * unknown outcome. A backlog of far more patient calls is longer than the whole time of a hasty
- * caller, which could only be refused there, and so goes on out of turn.
+ * caller. Such callers get every other place. Out of turn, they would defeat each body of the backlog.
  */
 
 /**
@@ -46,10 +46,10 @@ import org.jspecify.annotations.Nullable;
  * result depends on them. Thread-safe; never blocks.
  *
  * <p>Invariants: (1) every place is reached or refused by the end of its timeout; (2) the oldest
- * call of a queue is served first; (3) no turn holds up others for longer than {@link #MAX_NANOS};
- * (4) nothing is kept of a key without callers; (5) a caller leaves a backlog only if that has
- * stood still for half of the time that the caller had left when it came; (6) no caller is refused
- * in the first half of its call, or without a backlog.
+ * call of a queue is served first, or after one far hastier call; (3) no turn holds up others for
+ * longer than {@link #MAX_NANOS}; (4) nothing is kept of a key without callers; (5) a caller leaves
+ * a backlog only if that has stood still for half of the time that the caller had left when it
+ * came; (6) no caller is refused in the first half of its call, or without a backlog.
  */
 public final class KeyWaitQueue {
 
@@ -64,7 +64,7 @@ public final class KeyWaitQueue {
   /** A commit may take longer than the last: by one part in so many of a caller's time. */
   private static final int SLACK_SHARE = 10;
 
-  /** A caller is in no backlog of calls that have more than this many times its timeout. */
+  /** A caller passes a backlog of calls that have more than this many times its timeout. */
   private static final int HASTY_FACTOR = 4;
 
   private static final Comparator<Place> OLDEST_FIRST =
@@ -134,6 +134,7 @@ public final class KeyWaitQueue {
       }
       queues.put(wanted, queue);
       queue.places.add(place);
+      queue.leastTimeoutNanos = Math.min(queue.leastTimeoutNanos, place.timeoutNanos());
     }
     place.review();
     if (isFirst) {
@@ -176,9 +177,25 @@ public final class KeyWaitQueue {
     /** How long that caller took from its turn to that answer. */
     long serviceNanos;
 
+    /** Of all callers so far. It spares most queues the search for a hasty one. */
+    long leastTimeoutNanos = Long.MAX_VALUE;
+
+    /** Whether the caller that was served last has passed the oldest. */
+    boolean wasPassed;
+
     Queue(ByteString key, long now) {
       this.key = key;
       this.advancedAt = now;
+    }
+
+    /** The caller to serve next; there must be one. */
+    Place next(long now) {
+      Place oldest = places.first();
+      long hasty = oldest.timeoutNanos() / HASTY_FACTOR;
+      if (wasPassed || leastTimeoutNanos >= hasty || !oldest.hasWaitedLong(now)) {
+        return oldest;
+      }
+      return places.stream().filter(one -> one.timeoutNanos() < hasty).findFirst().orElse(oldest);
     }
   }
 
@@ -242,7 +259,7 @@ public final class KeyWaitQueue {
         long now = scheduler.nanos();
         Place other =
             queue.places.first() == this ? queue.places.higher(this) : queue.places.first();
-        isInBacklog |= other != null && other.hasWaitedLong(now) && !isFarHastierThan(other);
+        isInBacklog |= other != null && other.hasWaitedLong(now);
         long waited = isInBacklog ? Math.min(now - joined, now - queue.advancedAt) : now - joined;
         long untilStepOut = timeNanos / 2 - waited;
         long wait = isInBacklog ? Math.min(untilStepOut, untilRefusal(now)) : untilStepOut;
@@ -264,10 +281,6 @@ public final class KeyWaitQueue {
     /* Less than half, so that the oldest caller of a backlog finds it true of the next one. */
     private boolean hasWaitedLong(long now) {
       return now - since >= timeoutNanos() / 5 * 2;
-    }
-
-    private boolean isFarHastierThan(Place other) {
-      return other.timeoutNanos() > HASTY_FACTOR * timeoutNanos();
     }
 
     private long timeoutNanos() {
@@ -343,12 +356,13 @@ public final class KeyWaitQueue {
         if (hasEnded || !isOpen || queue.places.isEmpty()) {
           return null;
         }
-        Place first = queue.places.first();
-        if (pending != null && !first.canRunOn.test(pending)) {
+        Place next = queue.next(scheduler.nanos());
+        if (pending != null && !next.canRunOn.test(pending)) {
           return null;
         }
         served++;
-        return first.dequeue() ? first : null;
+        queue.wasPassed = next != queue.places.first();
+        return next.dequeue() ? next : null;
       }
     }
 

@@ -270,7 +270,7 @@ final class KeyWaitQueueTest {
   /* Calls of ten seconds have waited for six, and one of them commits every 200 ms. */
   @ParameterizedTest
   @CsvSource({"2000, true", "2499, true", "2500, false", "3000, false"})
-  void onlyFarHastierCallersLeaveABacklog(long millis, boolean stepOut) {
+  void farHastierCallersGetEveryOtherPlaceOfABacklog(long millis, boolean pass) {
     KeyWaitQueue leader = node("n1", running);
     List<KeyWaitQueue.Place> batch = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
@@ -278,16 +278,23 @@ final class KeyWaitQueueTest {
     }
     batch.subList(0, 30).forEach(this::commitSlowly);
     List<KeyWaitQueue.Place> hasty = new ArrayList<>();
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 20; i++) {
       hasty.add(
           leader.join(KEY, running.nanos(), any -> true, TimeUnit.MILLISECONDS.toNanos(millis)));
     }
-    batch.subList(30, 43).forEach(this::commitSlowly);
 
-    assertThat(hasty)
-        .allMatch(place -> place.reached().isDone())
-        .allMatch(place -> place.reached().isCompletedExceptionally() != stepOut);
-    assertThat(batch.get(44).reached()).as("the batch stays").isNotDone();
+    for (int i = 0; i < 3; i++) {
+      commitSlowly(batch.get(30 + i));
+      if (pass) {
+        assertThat(batch.get(31 + i).reached()).isNotDone();
+        commitSlowly(hasty.get(i));
+      }
+    }
+
+    assertThat(batch.get(33).reached()).isCompletedWithValue(null);
+    assertThat(hasty.subList(pass ? 3 : 0, 20))
+        .as("none runs out of turn, and defeats the batch")
+        .noneMatch(place -> place.reached().isDone());
   }
 
   @Test
