@@ -40,7 +40,7 @@ public final class Blocking {
   /** As {@link CompletableFuture#join}. */
   public static <T extends @Nullable Object> T join(CompletableFuture<T> future) {
     if (wouldRunOtherTasks(future)) {
-      awaitUninterruptibly(future);
+      awaitUninterruptibly(future, false);
     }
     return future.join();
   }
@@ -49,7 +49,7 @@ public final class Blocking {
   public static <T extends @Nullable Object> T get(CompletableFuture<T> future)
       throws InterruptedException, ExecutionException {
     if (wouldRunOtherTasks(future)) {
-      await(future);
+      await(future, false);
     }
     return future.get();
   }
@@ -58,16 +58,18 @@ public final class Blocking {
   public static <T extends @Nullable Object> T get(Future<T> future, long time, TimeUnit unit)
       throws InterruptedException, ExecutionException, TimeoutException {
     if (future instanceof CompletableFuture<T> pending && wouldRunOtherTasks(pending)) {
-      await(pending, time, unit);
+      await(pending, false, time, unit);
     }
     return future.get(time, unit);
   }
 
   /** Runs the wait once. A pool gets a spare thread meanwhile, if it has one to give. */
   public static <T extends @Nullable Object> T on(Wait<T> wait) throws InterruptedException {
-    if (!isInPool()) {
-      return wait.await();
-    }
+    return isInPool() ? inPool(wait, wait) : wait.await();
+  }
+
+  private static <T extends @Nullable Object> T inPool(Wait<T> wait, Wait<T> withoutSpare)
+      throws InterruptedException {
     Blocker<T> blocker = new Blocker<>(wait);
     try {
       ForkJoinPool.managedBlock(blocker);
@@ -76,7 +78,7 @@ public final class Blocking {
         throw e;
       }
       // The pool is at its limit, is stopping, or cannot start a thread.
-      return wait.await();
+      return withoutSpare.await();
     }
     return blocker.result;
   }
@@ -98,11 +100,17 @@ public final class Blocking {
     return isInPool() && !(future instanceof ManagedFuture) && !future.isDone();
   }
 
-  static void awaitUninterruptibly(CompletableFuture<?> future) {
+  /*
+   * These three are for a pool's thread. With needsSpare, they return at once if the pool refuses a
+   * spare thread.
+   */
+
+  static void awaitUninterruptibly(CompletableFuture<?> future, boolean needsSpare) {
     boolean interrupted = false;
-    while (!future.isDone()) {
+    for (boolean hasEnded = false; !hasEnded; ) {
       try {
-        await(future);
+        await(future, needsSpare);
+        hasEnded = true;
       } catch (InterruptedException e) {
         interrupted = true;
       }
@@ -112,33 +120,33 @@ public final class Blocking {
     }
   }
 
-  static void await(CompletableFuture<?> future) throws InterruptedException {
-    while (!future.isDone()) {
-      park(future, Long.MAX_VALUE);
-    }
+  static void await(CompletableFuture<?> future, boolean needsSpare) throws InterruptedException {
+    boolean unusedAfterCenturies = timesOut(future, needsSpare, Long.MAX_VALUE);
   }
 
-  static void await(CompletableFuture<?> future, long time, TimeUnit unit)
+  static void await(CompletableFuture<?> future, boolean needsSpare, long time, TimeUnit unit)
       throws InterruptedException, TimeoutException {
-    park(future, unit.toNanos(time));
-    if (!future.isDone()) {
+    if (timesOut(future, needsSpare, unit.toNanos(time)) && !future.isDone()) {
       throw new TimeoutException();
     }
   }
 
   /* anyOf removes its dependent from the future when the wait ends, so polling leaks nothing. */
-  private static void park(CompletableFuture<?> future, long nanos) throws InterruptedException {
+  private static boolean timesOut(CompletableFuture<?> future, boolean needsSpare, long nanos)
+      throws InterruptedException {
     CountDownLatch done = new CountDownLatch(1);
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     var unused =
         CompletableFuture.anyOf(future, ended).whenComplete((value, error) -> done.countDown());
+    Wait<Boolean> wait = () -> !done.await(nanos, TimeUnit.NANOSECONDS);
     try {
-      on(() -> done.await(nanos, TimeUnit.NANOSECONDS));
+      return inPool(wait, needsSpare ? () -> false : wait);
     } catch (InterruptedException e) {
       if (!future.isDone()) {
         throw e;
       }
       Thread.currentThread().interrupt(); // as in the JDK, a result wins over an interrupt
+      return false;
     } finally {
       ended.complete(true);
     }

@@ -37,10 +37,17 @@ class BlockingTest {
         Named.of("join of a call", future -> call(future).join()),
         Named.of("get of a call", future -> call(future).get()),
         Named.of("timed get of a call", future -> call(future).get(1, MINUTES)),
-        Named.of("join of a dependent", future -> call(future).thenApply(same -> same).join()),
         Named.of(
-            "get of a finished call's dependent",
-            future -> finishedCall().thenCompose(any -> future).get()));
+            "join of a dependent",
+            future -> call(future).thenApply(same -> same).exceptionally(error -> "").join()));
+  }
+
+  static Stream<Named<Wait>> waitsThatMayNeedThePool() {
+    return Stream.of(
+        Named.of("compose", future -> finishedCall().thenCompose(any -> future).get(1, MINUTES)),
+        Named.of(
+            "async stage",
+            future -> call(future).thenApplyAsync(same -> same).thenApply(same -> same).join()));
   }
 
   private static CompletableFuture<String> call(CompletableFuture<String> answer) {
@@ -120,7 +127,7 @@ class BlockingTest {
   }
 
   @ParameterizedTest
-  @MethodSource("waits")
+  @MethodSource({"waits", "waitsThatMayNeedThePool"})
   void aQueuedTaskRunsInASpareThread(Wait wait) throws Exception {
     assertThat(runsQueuedTask(wait)).isFalse();
   }
@@ -133,6 +140,13 @@ class BlockingTest {
     answer.complete("answer");
 
     assertThat(result.get()).isEqualTo("answer");
+  }
+
+  @ParameterizedTest
+  @MethodSource("waitsThatMayNeedThePool")
+  void suchAWaitDoesNotTakeTheLastThread(Wait wait) {
+    assertThatThrownBy(inPool(() -> wait.on(answer))::get)
+        .hasCauseInstanceOf(RejectedExecutionException.class);
   }
 
   @Test

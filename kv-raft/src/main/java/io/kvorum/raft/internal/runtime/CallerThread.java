@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.KvException;
-import io.kvorum.api.internal.call.Blocking;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -60,7 +59,8 @@ public final class CallerThread implements UserCode {
     CompletableFuture<T> unused = call.whenComplete((value, error) -> steps.add(() -> {}));
     while (!call.isDone()) {
       try {
-        Runnable step = next(deadline.remainingNanos() + Waiting.GRACE_NANOS);
+        Runnable step =
+            steps.poll(deadline.remainingNanos() + Waiting.GRACE_NANOS, TimeUnit.NANOSECONDS);
         if (step == null) {
           throw late.apply("there was no answer before the deadline", null);
         }
@@ -71,12 +71,5 @@ public final class CallerThread implements UserCode {
       }
     }
     return Waiting.until(deadline, call, late);
-  }
-
-  /* A step that is ready needs no spare thread of the caller's pool. */
-  private @Nullable Runnable next(long nanos) throws InterruptedException {
-    return steps.isEmpty()
-        ? Blocking.on(() -> steps.poll(nanos, TimeUnit.NANOSECONDS))
-        : steps.take();
   }
 }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.blob;
 
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
@@ -62,7 +61,7 @@ public final class BlobBudget {
    */
   public Share take(Deadline deadline) {
     try {
-      if (Blocking.on(() -> free.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS))) {
+      if (free.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
         return new Share();
       }
     } catch (InterruptedException e) {
