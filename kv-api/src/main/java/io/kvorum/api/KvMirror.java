@@ -4,6 +4,7 @@ package io.kvorum.api;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.codec.Digest;
@@ -103,6 +104,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
   }
 
+  private final ClassLoader loader;
   private final MirroredEntries<V> entries;
   private final CopyOnWriteArrayList<Listener<K, V>> listeners = new CopyOnWriteArrayList<>();
 
@@ -138,11 +140,12 @@ public final class KvMirror<K, V> implements AutoCloseable {
     StackReserve.check();
     Preconditions.positive(limit, "limit");
     this.map = map;
+    this.loader = Daemons.taskLoader(StoreInternals.of(map.kv()).classLoader());
     this.source = map.kv();
     this.entries = new MirroredEntries<>(limit, this::tell);
     synchronized (this) {
       this.threads = MirrorThreads.join(source, this);
-      threads.after(0, this::follow);
+      followAfter(0);
     }
   }
 
@@ -373,7 +376,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       cancelWatch();
       threads.leave(this);
       threads = MirrorThreads.join(other.kv(), this);
-      threads.after(0, this::follow);
+      followAfter(0);
     }
   }
 
@@ -394,6 +397,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
       watch.cancel();
       watch = null;
     }
+  }
+
+  private void followAfter(long millis) {
+    threads.after(millis, Daemons.with(loader, this::follow));
   }
 
   private void follow() {
@@ -593,7 +600,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
         if (StoreInternals.of(map.kv()).isClosedForGood()) {
           threads.leave(KvMirror.this); // until it is moved
         } else {
-          threads.after(pause, KvMirror.this::follow);
+          followAfter(pause);
         }
         KvMirror.this.notifyAll();
       }

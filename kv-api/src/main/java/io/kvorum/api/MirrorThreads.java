@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
 import java.util.HashSet;
@@ -49,7 +48,7 @@ final class MirrorThreads {
             IDLE_MILLIS,
             TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
-            Daemons.factory("kvorum-mirror", StoreInternals.of(kv).classLoader()));
+            Daemons.factory("kvorum-mirror", Daemons.OWN_LOADER));
     loaders.allowCoreThreadTimeOut(true);
     this.questions =
         TIMER.scheduleWithFixedDelay(

@@ -92,9 +92,7 @@ public final class WrappedStore implements StoreInternals {
 
   @Override
   public ClassLoader classLoader() {
-    return kv instanceof StoreInternals forwarded
-        ? forwarded.classLoader()
-        : kv.getClass().getClassLoader();
+    return kv.getClass().getClassLoader();
   }
 
   @Override

@@ -108,7 +108,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     this.skipped = log == null ? new SkippedTime() : log.skippedTime();
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, MAX_TICK_NANOS);
-    this.loader = store.classLoader();
+    this.loader = Daemons.taskLoader(store.classLoader());
     this.thread = new ScheduledThreadPoolExecutor(1, Daemons.factory("kvorum-lease", loader));
     thread.setRemoveOnCancelPolicy(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -178,12 +178,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
 
   /** Runs a user's listener or dependent action, which may wait, in another thread. */
   void callBack(Runnable action) {
-    CALLBACKS.execute(
-        () -> {
-          try (Daemons.LoaderScope ofNode = Daemons.use(loader)) {
-            action.run();
-          }
-        });
+    CALLBACKS.execute(Daemons.with(loader, action));
   }
 
   /** Runs a task on the lease's thread, unless the lease has ended. */

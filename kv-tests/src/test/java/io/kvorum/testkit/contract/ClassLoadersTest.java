@@ -70,11 +70,18 @@ final class ClassLoadersTest {
     Map<String, ClassLoader> seen = new TreeMap<>();
     seen.put("body", awaited(kv.transactAsync(tx -> loader())));
     KvMap<String, String> map = kv.map("m/", Codec.utf8(), Codec.utf8());
-    try (KvMirror<String, String> mirror = map.mirror(10, WAIT)) {
-      CompletableFuture<ClassLoader> inListener = new CompletableFuture<>();
-      mirror.onChange((key, before, after) -> inListener.complete(loader()));
-      map.put("a", Long.toString(kv.counter("changes").increment()));
-      seen.put("mirror", awaited(inListener));
+    map.put("a", "loaded");
+    CompletableFuture<ClassLoader> inCodec = new CompletableFuture<>();
+    Codec<String> noting =
+        Codec.utf8()
+            .as(
+                text -> {
+                  inCodec.complete(loader());
+                  return text;
+                },
+                text -> text);
+    try (KvMirror<String, String> mirror = kv.map("m/", Codec.utf8(), noting).mirror(10, WAIT)) {
+      seen.put("mirror", awaited(inCodec));
     }
     try (Lease holder = Lease.open(kv, WAIT);
         Lease waiter = Lease.open(kv, WAIT)) {
@@ -116,10 +123,13 @@ final class ClassLoadersTest {
   }
 
   @Test
-  void aTaskKeepsTheLoaderOfAnApplicationThatSharesTheNode() throws Exception {
+  void codeKeepsTheLoaderOfAnApplicationThatSharesTheNode() throws Exception {
     try (KvNode node = KvNode.open(folder)) {
-      assertThat(with(application, () -> loadersOfTasks(node.kv())).values())
-          .containsOnly(application);
+      for (ReplicatedKv kv : List.of(node.kv(), Decorated.of(node.kv()))) {
+        assertThat(with(application, () -> loadersOfCallbacks(kv)))
+            .allSatisfy((thread, loader) -> assertThat(loader).as(thread).isSameAs(application));
+        assertThat(loadersOfCallbacks(kv).values()).containsOnly(OWN);
+      }
     }
   }
 

@@ -36,14 +36,23 @@ public final class Daemons {
   }
 
   /**
-   * For a thread that runs only code which the calling thread has passed, such as a feed's handler.
-   * This is the caller's loader, unless that of the store's node sees more.
+   * For code that the calling thread passes, such as a feed's handler or a future's callbacks. This
+   * is the caller's loader, unless that of the store's node sees more.
    */
   public static ClassLoader taskLoader(ClassLoader ofNode) {
     ClassLoader callers = Thread.currentThread().getContextClassLoader();
     return callers == null || isAncestor(callers, ofNode) || !sees(callers, Daemons.class)
         ? ofNode
         : callers;
+  }
+
+  /** The task, run with this loader in whichever thread. */
+  public static Runnable with(ClassLoader loader, Runnable task) {
+    return () -> {
+      try (LoaderScope scope = use(loader)) {
+        task.run();
+      }
+    };
   }
 
   /** Sets the calling thread's loader until the result is closed. */

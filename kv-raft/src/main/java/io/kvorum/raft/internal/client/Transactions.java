@@ -6,6 +6,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.client.group.LoadedValue;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
@@ -49,8 +50,15 @@ final class Transactions {
 
   /** An exception of the body or its listener completes the future, too. */
   <T extends @Nullable Object> CompletableFuture<T> transactAsync(
-      Function<Transaction, T> body, Deadline deadline) {
-    Preconditions.notNull(body, "body");
+      Function<Transaction, T> callers, Deadline deadline) {
+    Preconditions.notNull(callers, "body");
+    ClassLoader loader = Daemons.taskLoader(router.threads().scheduler().classLoader());
+    Function<Transaction, T> body =
+        tx -> {
+          try (Daemons.LoaderScope scope = Daemons.use(loader)) {
+            return callers.apply(tx);
+          }
+        };
     return router
         .<TransactionCall.Run<?, ?, T>>callAsync(
             deadline,

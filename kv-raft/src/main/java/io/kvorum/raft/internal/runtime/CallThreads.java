@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Daemons;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -150,7 +151,12 @@ public final class CallThreads implements UserCode {
 
   /** The future for the caller, whose dependents run on threads for user code. */
   public <T extends @Nullable Object> CompletableFuture<T> handOver(CompletableFuture<T> answer) {
-    return AsyncCall.of(answer, this::runForUser);
+    ClassLoader loader = Daemons.taskLoader(scheduler.classLoader());
+    return AsyncCall.of(
+        answer,
+        loader == scheduler.classLoader()
+            ? this::runForUser
+            : task -> runForUser(Daemons.with(loader, task)));
   }
 
   /* After the node has closed there are no threads left, and few calls. */
