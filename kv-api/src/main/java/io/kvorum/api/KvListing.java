@@ -308,8 +308,8 @@ public final class KvListing<T> {
    * throws {@link ReadTimestampCompactedException} if it is consumed for longer than the store's
    * retention; use pages for such work. The timeout bounds each step, and an interrupt ends a long
    * stream: it hands out one more item unless it must wait, and then throws {@link
-   * UnavailableException} if the flag is still set. A stream that has thrown that cannot continue.
-   * The stream does not split, so a parallel one reads in its caller's thread too.
+   * UnavailableException} if the flag is still set. The stream does not split, so a parallel one
+   * reads in its caller's thread too.
    */
   public Stream<T> stream() {
     ListingScan scan = new ListingScan(keys, reverse, reader, ReadDeadline.ofStream());

@@ -6,7 +6,6 @@ import static io.kvorum.spring.unruly.Stage.FIXED_RANGE;
 import static io.kvorum.spring.unruly.Stage.PATIENCE;
 import static io.kvorum.spring.unruly.Stage.bytes;
 import static io.kvorum.spring.unruly.Stage.fixed;
-import static io.kvorum.spring.unruly.Stage.valueOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -143,7 +142,7 @@ final class BlockingCalls {
     KvMap<String, String> map = fixed(play.kv);
     play.disturbed(
         () -> {
-          assertThat(map.get("0007")).isEqualTo(valueOf("0007"));
+          assertThat(map.get("0007")).isEqualTo(Stage.valueOf("0007"));
           assertThat(map.getAll(List.of("0001", "2999"))).hasSize(2);
           assertThat(map.keys().from("1490").page(null, 20).items())
               .isEqualTo(FIXED_KEYS.subList(1490, 1510));
@@ -155,10 +154,10 @@ final class BlockingCalls {
     KvMap<String, String> map = fixed(play.kv);
     play.disturbed(
         () -> {
-          assertThat(map.getAsync("0007").join()).isEqualTo(valueOf("0007"));
-          assertThat(map.getAsync("2007").thenCompose(any -> map.getAsync("0001")).join())
-              .isEqualTo(valueOf("0001"));
-          assertThat(map.getAsync("2008").get(1, TimeUnit.HOURS)).isEqualTo(valueOf("2008"));
+          assertThat(map.getAsync("0007").join()).isEqualTo(Stage.valueOf("0007"));
+          assertThat(map.getAsync("2007").thenApply(value -> value + "!").join())
+              .isEqualTo(Stage.valueOf("2007") + "!");
+          assertThat(map.getAsync("2008").get(1, TimeUnit.HOURS)).isEqualTo(Stage.valueOf("2008"));
         });
   }
 
@@ -171,7 +170,7 @@ final class BlockingCalls {
         });
   }
 
-  /* A caller that goes on after an interrupt gets the rest or an error, but never a short list. */
+  /* A caller that goes on after an interrupt gets all the rest. */
   private static void iterator(Play play) throws Exception {
     Iterator<String> keys = fixed(play.kv).keys().stream().iterator();
     List<String> found = new ArrayList<>();
@@ -181,13 +180,8 @@ final class BlockingCalls {
             found.add(keys.next());
           }
         };
-    if (play.disturbed(readRest) != null) {
-      try {
-        readRest.run();
-      } catch (IllegalStateException failedBefore) {
-        return;
-      }
-    }
+    play.disturbed(readRest);
+    readRest.run();
     assertThat(found).isEqualTo(FIXED_KEYS);
   }
 
@@ -204,7 +198,7 @@ final class BlockingCalls {
     List<String> found = new ArrayList<>();
     while (cursor.next()) {
       String key = new String(cursor.key(), UTF_8).substring("fixed/".length());
-      assertThat(cursor.value()).isEqualTo(bytes(valueOf(key)));
+      assertThat(cursor.value()).isEqualTo(bytes(Stage.valueOf(key)));
       found.add(key);
     }
     if (reverse) {
@@ -547,7 +541,7 @@ final class BlockingCalls {
 
   private static List<Mutation> fixedEntries() {
     return FIXED_KEYS.stream()
-        .map(key -> Mutation.put(bytes("fixed/" + key), bytes(valueOf(key))))
+        .map(key -> Mutation.put(bytes("fixed/" + key), bytes(Stage.valueOf(key))))
         .toList();
   }
 
@@ -613,7 +607,7 @@ final class BlockingCalls {
   }
 
   private static void startAndClose(Play play) throws Exception {
-    AtomicReference<Boolean> isWritten = new AtomicReference<>(false);
+    AtomicBoolean isWritten = new AtomicBoolean();
     play.disturbed(
         () -> {
           try (KvNode node = loneNode(play)) {

@@ -11,23 +11,26 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.records.Table;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -43,6 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("gate")
 final class BrokenOffReadsTest {
+
+  record Row(int id, int half) {}
 
   private static final int KEYS = 3_000;
   private static final KeyRange RANGE = KeyRange.prefix(bytes("m/"));
@@ -125,30 +130,57 @@ final class BrokenOffReadsTest {
         });
   }
 
-  @Test
-  void anIteratorDoesNotEndEarlyAfterAnInterrupt() {
-    ReplicatedKv kv = stores.client.kv();
-    fill(kv);
-    Iterator<KeyValue> entries = kv.entries(RANGE).stream().iterator();
-    entries.next();
-
+  /* Returns the exception of an iterator's step in an interrupted thread. */
+  private static <T> Throwable interruptAfterFirst(Iterator<T> items, List<T> found) {
+    found.add(items.next());
     Thread.currentThread().interrupt();
-    Throwable first = catchThrowable(() -> entries.forEachRemaining(any -> {}));
+    Throwable thrown =
+        catchThrowable(
+            () -> {
+              while (items.hasNext()) {
+                found.add(items.next());
+              }
+            });
     assertThat(Thread.interrupted()).isTrue();
+    assertThat(thrown).isInstanceOf(UnavailableException.class);
+    return thrown;
+  }
 
-    assertThat(first).isInstanceOf(UnavailableException.class);
-    assertThatThrownBy(entries::hasNext).isInstanceOf(IllegalStateException.class).hasCause(first);
+  @Test
+  void anIteratorGoesOnAfterAnInterruptOrRefusesTo() {
+    stores.forEach(
+        kv -> {
+          Table<Integer, Row> table =
+              Table.builder("rows", Row.class, "id", Integer.class).index("half", "half").open(kv);
+          List<Row> rows =
+              IntStream.range(0, KEYS).mapToObj(id -> new Row(id, 2 * id / KEYS)).toList();
+          table.putAll(rows);
+          KvListing<Row> indexed = table.entriesBy("half").map(KvEntry::getValue);
+          for (KvListing<Row> listing : List.of(table.entries().map(KvEntry::getValue), indexed)) {
+            Iterator<Row> items = listing.stream().iterator();
+            List<Row> found = new ArrayList<>();
+            interruptAfterFirst(items, found);
+            items.forEachRemaining(found::add);
+            assertThat(found).isEqualTo(rows);
+          }
+        });
+    Table<Integer, Row> remote =
+        Table.builder("rows", Row.class, "id", Integer.class)
+            .index("half", "half")
+            .open(stores.client.kv());
+    Iterator<?> merged = remote.entriesBy("half").underAny(List.of(0, 1)).stream().iterator();
+    Throwable first = interruptAfterFirst(merged, new ArrayList<>());
+    assertThatThrownBy(merged::hasNext).isInstanceOf(IllegalStateException.class).hasCause(first);
   }
 
   @Test
   void interruptedOpensOfCursorsDoNotUseUpThoseOfAClient() {
     ReplicatedKv kv = stores.client.kv().withTimeout(Duration.ofSeconds(5));
     fill(kv);
-    AtomicInteger interrupted = new AtomicInteger();
-    while (interrupted.get() < 300) { // each of three nodes allows a client 64
+    for (int interrupted = 0; interrupted < 300; ) { // each of three nodes allows a client 64
       Thread.currentThread().interrupt();
       if (catchThrowable(() -> kv.openCursor(RANGE).close()) != null) {
-        interrupted.incrementAndGet();
+        interrupted++;
       }
       assertThat(Thread.interrupted()).isTrue();
       kv.get(bytes("m/4500")); // paces the opens

@@ -77,6 +77,7 @@ final class IndexScan implements MatchCursor {
       KeyValue schema = rows.next();
       counts = index.confirmation(schema == null ? null : schema.value());
     }
+    List<Match> confirmed = new ArrayList<>();
     int resolved = 0;
     KeyValue unconfirmed = null;
     while (rows.hasNext()) {
@@ -85,12 +86,13 @@ final class IndexScan implements MatchCursor {
       if (row == null || (counts != null && !counts.test(match.entry(), row.value()))) {
         unconfirmed = match.entry();
       } else if (counts == null || isFirstSight(match)) {
-        fetched.add(new Match(match.position(), row, 1));
+        confirmed.add(new Match(match.position(), row, 1));
       }
     }
     if (unconfirmed != null) {
       CountPlan.reportUnconfirmed(scan, unconfirmed);
     }
+    fetched.addAll(confirmed); // after the last read, whose failure repeats this batch
     if (resolved == unresolved.size() && resolved < batch) {
       rest = null;
     } else if (resolved > 0) {

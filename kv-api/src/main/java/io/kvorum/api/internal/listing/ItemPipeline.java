@@ -3,6 +3,7 @@ package io.kvorum.api.internal.listing;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.ListingReads;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,15 +125,46 @@ public record ItemPipeline<T>(
     // Only the body's thread can choose the snapshot, and groups choose theirs late.
     ListingScan pinned = body != null && isGrouped ? scan.pinned() : scan;
     Supplier<@Nullable Item<T>> items = open(pinned, after, STREAMED_GROUPS, ListingScan::streamed);
-    return new UnsplitItems<>(
-        () -> {
-          Item<T> item = body == null ? items.get() : body.continueListing(items);
-          if (item != null) {
-            scan.time().checkAtItem();
-          }
-          return item;
-        },
-        EntryPages.KIND);
+    Supplier<@Nullable Item<T>> read = body == null ? items : () -> body.continueListing(items);
+    boolean canResume = !isGrouped && !scan.keys().isMerged();
+    return new UnsplitItems<>(new Steps<>(read, scan.time(), canResume), EntryPages.KIND);
+  }
+
+  /** The steps of a stream. One that is repeated after an interrupt or an outage loses no item. */
+  private static final class Steps<E> implements Supplier<@Nullable E> {
+    private final Supplier<@Nullable E> items;
+    private final ReadDeadline time;
+
+    /** A merge and a grouping drop their position when a read fails. */
+    private final boolean canResume;
+
+    private @Nullable E pending;
+    private @Nullable TryLaterException failure;
+
+    Steps(Supplier<@Nullable E> items, ReadDeadline time, boolean canResume) {
+      this.items = items;
+      this.time = time;
+      this.canResume = canResume;
+    }
+
+    @Override
+    public @Nullable E get() {
+      if (failure != null) {
+        throw new IllegalStateException("a read of the stream has failed; open it again", failure);
+      }
+      try {
+        pending = pending == null ? items.get() : pending;
+      } catch (TryLaterException e) {
+        failure = canResume ? null : e;
+        throw e;
+      }
+      E item = pending;
+      if (item != null) {
+        time.checkAtItem();
+      }
+      pending = null;
+      return item;
+    }
   }
 
   private Supplier<@Nullable Item<T>> open(

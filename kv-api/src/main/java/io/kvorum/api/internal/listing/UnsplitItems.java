@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.listing;
 
-import io.kvorum.api.TryLaterException;
 import java.util.Spliterator;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -17,9 +16,6 @@ public final class UnsplitItems<T> implements Spliterator<T> {
   private final Supplier<@Nullable T> next;
   private final int characteristics;
 
-  /** A read that was broken off may have lost items, so the stream cannot continue after it. */
-  private @Nullable TryLaterException failure;
-
   /**
    * @param next returns null after the last item
    */
@@ -30,17 +26,7 @@ public final class UnsplitItems<T> implements Spliterator<T> {
 
   @Override
   public boolean tryAdvance(Consumer<? super T> action) {
-    if (failure != null) {
-      throw new IllegalStateException(
-          "an earlier read of the stream failed; open it again", failure);
-    }
-    T item;
-    try {
-      item = next.get();
-    } catch (TryLaterException e) {
-      failure = e;
-      throw e;
-    }
+    T item = next.get();
     if (item != null) {
       action.accept(item);
     }
