@@ -122,9 +122,8 @@ final class MapRewrite<V> {
     return false;
   }
 
-  /* The loop repeats only a refusal, which has written nothing. */
   private boolean isApplied(StepLoop loop, List<Update> updates) {
-    return loop.read(() -> kv.write(List.of(), updates).isApplied());
+    return loop.write(() -> kv.write(List.of(), updates).isApplied());
   }
 
   private Done rewrite(Transaction tx, List<Update> updates) {

@@ -173,6 +173,15 @@ public final class StepLoop {
     return wasRepeated;
   }
 
+  /** Makes a conditional write, and returns whether it was applied, also after its timeout. */
+  public boolean write(Supplier<Boolean> write) {
+    try {
+      return read(write);
+    } catch (OutcomeUnknownException unknown) {
+      return outcomeOf(unknown, new Failures()) instanceof RequestOutcome.Committed;
+    }
+  }
+
   /** After {@link #commit} has thrown: whether a single item took the whole {@link #timeout}. */
   public boolean wasItemTooSlow() {
     return wasItemTooSlow;
@@ -190,9 +199,7 @@ public final class StepLoop {
     }
   }
 
-  /** False if the step may be repeated. */
-  private boolean resolvesAsCommitted(
-      Attempt<?> attempt, OutcomeUnknownException unknown, Failures failures) {
+  private RequestOutcome outcomeOf(OutcomeUnknownException unknown, Failures failures) {
     RequestId id = unknown.requestId().orElse(null);
     RequestOutcome outcome = null;
     while (outcome == null) {
@@ -206,6 +213,13 @@ public final class StepLoop {
     if (outcome instanceof RequestOutcome.Forgotten && !isResumable) {
       throw unknown;
     }
+    return outcome;
+  }
+
+  /** False if the step may be repeated. */
+  private boolean resolvesAsCommitted(
+      Attempt<?> attempt, OutcomeUnknownException unknown, Failures failures) {
+    RequestOutcome outcome = outcomeOf(unknown, failures);
     if (outcome instanceof RequestOutcome.Committed done) {
       lastCommitTs = done.commit().timestamp();
       callListeners(attempt.listeners, done.commit());

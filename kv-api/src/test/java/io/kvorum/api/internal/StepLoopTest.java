@@ -187,6 +187,21 @@ class StepLoopTest {
   }
 
   @Test
+  void aConditionalWriteThatTimesOutIsResolved() {
+    Supplier<Boolean> late =
+        () -> {
+          throw noAnswer;
+        };
+    outcomes.add(() -> new RequestOutcome.Committed(COMMIT));
+    outcomes.add(RequestOutcome.NeverApplied::new);
+    outcomes.add(RequestOutcome.Forgotten::new);
+
+    assertThat(loop.write(late)).isTrue();
+    assertThat(loop.write(late)).isFalse();
+    assertThatThrownBy(() -> loop.write(late)).isSameAs(noAnswer);
+  }
+
+  @Test
   void anOutcomeThatCannotBeAskedForStaysUnknown() {
     RuntimeException unknown = new OutcomeUnknownException("lost", new RequestId(1, 2), null);
     failCommit(unknown, 0);
