@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -163,12 +164,8 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /*
-   * So that the workers run when the context's start() returns. A checkpoint has no such event. This
-   * listener goes first, because a listener that throws keeps the event from all later ones.
-   */
+  /* So that the workers run when the context's start() returns. A checkpoint has no such event. */
   @EventListener
-  @Order(Ordered.HIGHEST_PRECEDENCE)
   void onRestarted(ContextStartedEvent event) {
     if (isOwn(event)) {
       synchronized (this) {
@@ -176,6 +173,22 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
       }
       startInBackground();
     }
+  }
+
+  /* A listener of the service that throws keeps the event from onRestarted, and ends the restart. */
+  @EventListener
+  @Order(Ordered.HIGHEST_PRECEDENCE)
+  synchronized void beforeOtherListeners(ContextStartedEvent event) {
+    if (isOwn(event) && awaitsEndOfRestart) {
+      Thread restarting = Thread.currentThread();
+      inBackground(() -> pollUntil(() -> noteEndOfRestart(restarting)));
+    }
+  }
+
+  private synchronized boolean noteEndOfRestart(Thread restarting) {
+    awaitsEndOfRestart &=
+        Stream.of(restarting.getStackTrace()).anyMatch(WorkerLifecycle::isRestart);
+    return !awaitsEndOfRestart;
   }
 
   @EventListener
@@ -206,13 +219,17 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
       wasStoppedByRestart =
           callback.getClass().getNestHost() == DefaultLifecycleProcessor.class
               && StackWalker.getInstance()
-                  .walk(calls -> calls.anyMatch(WorkerLifecycle::isRestart));
+                  .walk(
+                      calls ->
+                          calls
+                              .map(StackWalker.StackFrame::toStackTraceElement)
+                              .anyMatch(WorkerLifecycle::isRestart));
     }
     stop();
     callback.run();
   }
 
-  private static boolean isRestart(StackWalker.StackFrame call) {
+  private static boolean isRestart(StackTraceElement call) {
     return call.getClassName().equals(AbstractApplicationContext.class.getName())
         && call.getMethodName().equals("restart");
   }

@@ -257,6 +257,12 @@ class JobHandlerTest {
   static class FailingListener {
     @EventListener
     void announce(ContextStartedEvent event) {
+      if (ClassUtils.hasMethod(ConfigurableApplicationContext.class, "restart")) {
+        WorkQueue<?> mails = event.getApplicationContext().getBean("mails", WorkQueue.class);
+        await("no job runs before the service's listeners")
+            .during(Duration.ofMillis(500))
+            .until(() -> !hasWorkers(mails));
+      }
       throw new IllegalStateException("the chat server is down");
     }
   }
