@@ -198,11 +198,16 @@ public final class Workers implements AutoCloseable {
     }
   }
 
-  /* A wrapper does not report that it has changed its node, so it is asked. */
+  /*
+   * A wrapper does not report that it has changed its node, so it is asked. It is asked once even if
+   * no node is open, because it may open one on demand.
+   */
   private void resumeWithNextNode() {
     long pause = FIRST_PAUSE_MILLIS;
-    while (!waitsWithoutThread() && !stopsWithin(pause)) {
-      if (current().hasEnded() && leadsToOpenNode()) {
+    boolean wasAsked = false;
+    while (!(wasAsked && waitsWithoutThread()) && !stopsWithin(pause)) {
+      wasAsked = current().hasEnded();
+      if (wasAsked && leadsToOpenNode()) {
         try {
           startThreads();
           return;

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -73,6 +74,30 @@ class WaitingWorkersTest {
         assertThat(sent.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
       }
       await().atMost(PATIENCE).until(Service::hasNoThread);
+      resumesOnANodeThatTheWrapperOpens(dir.resolveSibling("other"));
+    }
+
+    private static void resumesOnANodeThatTheWrapperOpens(Path dir) throws InterruptedException {
+      AtomicReference<KvNode> node = new AtomicReference<>(KvNode.open(dir));
+      InvocationHandler onDemand =
+          (proxy, method, arguments) -> {
+            if (Thread.currentThread().getName().startsWith("kvorum-resume")) {
+              node.set(KvNode.open(dir));
+            }
+            return Proxy.getInvocationHandler(Decorated.of(requireNonNull(node.get()).kv()))
+                .invoke(proxy, method, arguments);
+          };
+      Class<?>[] types = {ReplicatedKv.class};
+      ReplicatedKv kv =
+          (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, onDemand);
+      CountDownLatch sent = new CountDownLatch(1);
+      WorkQueue<Mail> letters = WorkQueue.builder("letters", Mail.class).open(kv);
+      letters.enqueue(new Mail("bob"), Duration.ofSeconds(3));
+      try (Workers workers = letters.work(1, job -> sent.countDown())) {
+        requireNonNull(node.get()).close();
+        assertThat(sent.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      }
+      requireNonNull(node.get()).close();
     }
 
     private static ReplicatedKv wrapper() {
