@@ -10,6 +10,9 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
@@ -18,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +64,38 @@ class LostDirectoryTest {
     cluster.start("n1");
     assertThat(found(cluster.awaitKv().withTimeout(Duration.ofSeconds(30)))).hasSize(WRITES);
     cluster.awaitConverged();
+  }
+
+  @Test
+  void aFounderThatHasLostItsStoreAndEntriesCatchesUpInItsGrownCluster() throws IOException {
+    List<String> at = FreePorts.choose(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    KvNode.Builder founder = KvNode.builder().dataDir(folder.resolve("n0")).peer("n0", at.get(0));
+    IntFunction<KvNode> joining =
+        i ->
+            KvNode.builder()
+                .dataDir(folder.resolve("n" + i))
+                .peer("n" + i, at.get(i))
+                .join(at.get(0))
+                .start();
+    try (KvNode first = founder.start();
+        KvNode second = joining.apply(1);
+        KvNode third = joining.apply(2)) {
+      for (int i = 1; i < 3; i++) {
+        first.addMember("n" + i, at.get(i), Duration.ofMinutes(1));
+      }
+      first.close();
+      second.kv().withTimeout(Duration.ofMinutes(1)).put(key(0), key(0));
+      delete(folder.resolve("n0/store"));
+      for (Path file : DurableFiles.deepestFirst(folder.resolve("n0/raft"))) {
+        if (String.valueOf(file.getFileName()).matches("(log_|checkpoint-).*")) {
+          DurableFiles.deleteTree(file);
+        }
+      }
+
+      try (KvNode again = founder.start()) {
+        assertThat(found(again.kv().withTimeout(Duration.ofMinutes(1)))).hasSize(1);
+      }
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import java.nio.file.Path;
@@ -36,8 +37,10 @@ record LostHistory(Path directory, @Nullable UUID history) {
   }
 
   /** To be called once the newest checkpoint is installed. */
-  void check(CheckpointableStore store) {
-    if (history != null && !holds(store, history)) {
+  void check(CheckpointableStore store, RaftGroup.Configuration members) {
+    // A founder keeps its settings when its cluster grows.
+    boolean isStillLone = members.voters().size() <= 1;
+    if (history != null && isStillLone && !holds(store, history)) {
       throw new StoreCorruptException(
           directory
               + " belongs to history "

@@ -340,7 +340,7 @@ public final class Replica implements Watchdog.Part {
 
   /** Begins what the replica does by itself, and answers others; once. */
   public void start() {
-    state.lostHistory().check(state.store());
+    state.lostHistory().check(state.store(), server.configuration());
     divergence.start(
         context.directory().identity(),
         server.isAlive() ? server.lastIndex() : 0,
