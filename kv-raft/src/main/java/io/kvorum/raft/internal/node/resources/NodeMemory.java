@@ -70,10 +70,14 @@ public record NodeMemory(
     if (ModuleLayer.boot().findModule("jdk.management").isEmpty()) {
       return Optional.empty(); // the size of the machine is not known
     }
+    long machineBytes;
+    try {
+      machineBytes = MemoryBudget.machineBytes();
+    } catch (RuntimeException | InternalError | LinkageError unknownCgroups) {
+      return Optional.empty(); // some JDKs fail so, and a node with a set budget must still start
+    }
     return shortage(
-        MemoryBudget.machineBytes() >> 20,
-        Runtime.getRuntime().maxMemory() >> 20,
-        MemoryBudget.of(options) >> 20);
+        machineBytes >> 20, Runtime.getRuntime().maxMemory() >> 20, MemoryBudget.of(options) >> 20);
   }
 
   /* The rule of docs/operating.md. */
