@@ -63,6 +63,10 @@ final class CompositeKeyFilesTest extends OneNodeFixture {
         // These files have a whole key without their short names.
         Arguments.of("", "Article id,Tag,Weight\nid.articleId,id.tag,weight\n1,a,3\n", "a"),
         Arguments.of("--from postgres", "article_id,tag\nid.articleId,id.tag,weight\n1,a,3\n", "a"),
+        Arguments.of(
+            "--from postgres",
+            "article_id,tag\nid,weight\n\"{\"\"articleId\"\":1,\"\"tag\"\":\"\"a\"\"}\",3\n",
+            "a"),
         Arguments.of("--ignore-unknown", "id.articleId,id.tag,tag,weight\n1,a,b,3\n", "a"),
         Arguments.of("--ignore-unknown", "id.articleId,tag,weight\n1,b,3\n", null),
         Arguments.of(

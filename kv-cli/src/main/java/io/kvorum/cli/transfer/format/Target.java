@@ -9,16 +9,15 @@ import io.kvorum.api.KvException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.OutputFailedException;
 import io.kvorum.cli.text.StandardOutput;
+import io.kvorum.store.DurableFiles;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 
 /** The file of an export, which gets its name only when it is whole; or standard output. */
 public final class Target {
@@ -75,9 +74,7 @@ public final class Target {
       try (OutputStream out = Files.newOutputStream(unfinished)) {
         done = writing.writeTo(out);
       }
-      try (FileChannel written = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
-        written.force(true); // or a power loss could leave the name on a part of the file
-      }
+      DurableFiles.sync(unfinished); // or a power loss could leave the name on a part of the file
       Files.move(unfinished, target);
       return done;
     } finally {

@@ -34,6 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -314,7 +315,7 @@ final class RowReader implements Source.Content {
 
   /* Labels above the header, or on another sheet, may look like the short names of a key. */
   private Predicate<List<String>> headerTest(Search search) throws IOException {
-    return !key.isComposite() || search.finds(this::hasFullNames)
+    return !key.isComposite() || search.finds(fullNames())
         ? this::namesKey
         : cells -> namesKey(cells) || (isWide(cells) && !key.byShortName(cells, false).isEmpty());
   }
@@ -329,11 +330,21 @@ final class RowReader implements Source.Content {
         >= Math.min(2, table.fields().size());
   }
 
-  /* The values of a row may be names of fields, too, and a database writes no labels. */
-  private boolean hasFullNames(List<String> cells) {
-    return namesKey(cells)
-        && columnsOf(cells).distinct().count() > 1
-        && (options.from == null || columnsOf(cells).anyMatch(column -> column.path().size() > 1));
+  /*
+   * Finds a header with the full names of the key. The values of a database's row may be names of
+   * fields too. So there a header with the whole key counts only if JSON follows it.
+   */
+  private Predicate<List<String>> fullNames() {
+    AtomicBoolean isAfterNames = new AtomicBoolean();
+    return cells -> {
+      boolean hasNames = namesKey(cells) && columnsOf(cells).distinct().count() > 1;
+      boolean hasKeyAsJson =
+          isAfterNames.getAndSet(hasNames) && cells.stream().anyMatch(cell -> cell.startsWith("{"));
+      return hasKeyAsJson
+          || (hasNames
+              && (options.from == null
+                  || columnsOf(cells).anyMatch(column -> column.path().size() > 1)));
+    };
   }
 
   private Stream<Column> columnsOf(List<String> cells) {
