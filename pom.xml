@@ -51,7 +51,7 @@
     <!-- The version of all modules. -->
     <revision>0.10.0-SNAPSHOT</revision>
 
-    <!-- The publisher's details. The release workflow sets them: see docs/design/releasing.md. -->
+    <!-- The publisher's details. The release workflow sets them: see CONTRIBUTING.md. -->
     <kvorum.url/>
     <kvorum.scm/>
     <kvorum.developer.name/>
@@ -598,7 +598,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Beside release: signs, and makes deploy upload to Maven Central. See docs/design/releasing.md. -->
+      <!-- Beside release: signs, and makes deploy upload to Maven Central. See CONTRIBUTING.md. -->
       <id>central</id>
       <build>
         <plugins>
