@@ -34,7 +34,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -315,7 +314,7 @@ final class RowReader implements Source.Content {
 
   /* Labels above the header, or on another sheet, may look like the short names of a key. */
   private Predicate<List<String>> headerTest(Search search) throws IOException {
-    return !key.isComposite() || search.finds(fullNames())
+    return !key.isComposite() || hasFullNames(search)
         ? this::namesKey
         : cells -> namesKey(cells) || (isWide(cells) && !key.byShortName(cells, false).isEmpty());
   }
@@ -331,20 +330,16 @@ final class RowReader implements Source.Content {
   }
 
   /*
-   * Finds a header with the full names of the key. The values of a database's row may be names of
-   * fields too. So there a header with the whole key counts only if JSON follows it.
+   * The values of a database's row may be names of fields, too. So in its file, a line that names
+   * only the whole key counts as a header only if the file has keys in JSON.
    */
-  private Predicate<List<String>> fullNames() {
-    AtomicBoolean isAfterNames = new AtomicBoolean();
-    return cells -> {
-      boolean hasNames = namesKey(cells) && columnsOf(cells).distinct().count() > 1;
-      boolean hasKeyAsJson =
-          isAfterNames.getAndSet(hasNames) && cells.stream().anyMatch(cell -> cell.startsWith("{"));
-      return hasKeyAsJson
-          || (hasNames
-              && (options.from == null
-                  || columnsOf(cells).anyMatch(column -> column.path().size() > 1)));
-    };
+  private boolean hasFullNames(Search search) throws IOException {
+    Predicate<List<String>> names =
+        cells -> namesKey(cells) && columnsOf(cells).distinct().count() > 1;
+    return search.finds(names)
+        && (options.from == null
+            || search.finds(names.and(cells -> columnsOf(cells).anyMatch(c -> c.path().size() > 1)))
+            || search.finds(cells -> cells.stream().anyMatch(cell -> cell.startsWith("{"))));
   }
 
   private Stream<Column> columnsOf(List<String> cells) {
