@@ -478,8 +478,11 @@ public final class KvNode implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    asOpenStore.close();
-    lifecycle.close();
+    try {
+      lifecycle.close();
+    } finally {
+      asOpenStore.close();
+    }
   }
 
   /** The first group does the operations that every group has. */

@@ -172,8 +172,11 @@ public final class KvorumClient implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    asOpenStore.close();
-    remote.close();
+    try {
+      remote.close();
+    } finally {
+      asOpenStore.close();
+    }
   }
 
   /** The settings of a client. An invalid setting is refused with InvalidArgumentException. */

@@ -199,15 +199,16 @@ public final class Workers implements AutoCloseable {
   }
 
   /*
-   * A wrapper does not report that it has changed its node, so it is asked. It is asked once even if
-   * no node is open, because it may open one on demand.
+   * A wrapper does not report that it has changed its node, so it is asked. It is asked once more
+   * after the last node has closed, because it may open one on demand.
    */
   private void resumeWithNextNode() {
     long pause = FIRST_PAUSE_MILLIS;
-    boolean wasAsked = false;
-    while (!(wasAsked && waitsWithoutThread()) && !stopsWithin(pause)) {
-      wasAsked = current().hasEnded();
-      if (wasAsked && leadsToOpenNode()) {
+    boolean wasAskedLast = false;
+    while (!(wasAskedLast && waitsWithoutThread()) && !stopsWithin(pause)) {
+      boolean hasEnded = current().hasEnded();
+      wasAskedLast = hasEnded && OpenStores.isNoneOpen();
+      if (hasEnded && leadsToOpenNode()) {
         try {
           startThreads();
           return;

@@ -45,6 +45,12 @@ public final class OpenStores {
     return entry;
   }
 
+  public static boolean isNoneOpen() {
+    synchronized (LOCK) {
+      return OPEN.isEmpty();
+    }
+  }
+
   /**
    * Leaves a task to the next node or client that opens. Returns false, and does nothing, if one is
    * open now.

@@ -81,7 +81,8 @@ class WaitingWorkersTest {
       AtomicReference<KvNode> node = new AtomicReference<>(KvNode.open(dir));
       InvocationHandler onDemand =
           (proxy, method, arguments) -> {
-            if (Thread.currentThread().getName().startsWith("kvorum-resume")) {
+            if (Thread.currentThread().getName().startsWith("kvorum-resume")
+                && !requireNonNull(node.get()).live().isYes()) {
               node.set(KvNode.open(dir));
             }
             return Proxy.getInvocationHandler(Decorated.of(requireNonNull(node.get()).kv()))
