@@ -44,8 +44,11 @@ final class OneGroupCostTest {
   private static final byte[] OTHER = "t.k2".getBytes(UTF_8);
   private static final KeyRange KEYS = KeyRange.prefix("t.k".getBytes(UTF_8));
 
-  /** The least cost of so many calls counts, because upkeep adds to some of them. */
-  private static final int REPEATS = 5;
+  /**
+   * The least cost of so many calls counts. Upkeep adds to some of them, and the cost of a job
+   * depends on the order in which its watch and its dispatcher run.
+   */
+  private static final int REPEATS = 15;
 
   private static final String ENTRIES = "entries";
 
