@@ -583,9 +583,11 @@ final class BlockingCalls {
   /* A backup of all groups waits for a move, and a node makes one move at a time. */
   private void groupsBackup(Play play) throws Exception {
     synchronized (stage) {
-      if (play.disturbed(() -> play.node.groups().backup(play.folder)) == null) {
-        assertThat(BackupFolder.verify(play.folder).problems()).isEmpty();
+      Play.Action backup = () -> play.node.groups().backup(play.folder);
+      if (play.disturbed(backup) != null) {
+        backup.run(); // the folder is free
       }
+      assertThat(BackupFolder.verify(play.folder).problems()).isEmpty();
     }
   }
 

@@ -2,11 +2,13 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.KvStateMachine;
@@ -157,6 +159,11 @@ public final class BackupSource implements LogSource {
       LogPosition unused = Blocking.join(stateMachine.checkpoint(CHECKPOINT_TIMEOUT));
     } catch (CompletionException e) {
       Throwable cause = CompletionCause.of(e);
+      if (closing.isCancelled()
+          && cause instanceof StoreFailedException
+          && cause.getCause() == null) {
+        throw new CancelledException("the backup was cancelled, because its replica has closed");
+      }
       throw cause instanceof KvException known
           ? known
           : new KvException("could not take a checkpoint for the backup", cause);

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -414,11 +415,14 @@ public final class GroupsArchiver extends GroupsBackup {
   public void close() {
     StackReserve.checkStep();
     closing.countDown();
-    try {
-      thread.join(TimeUnit.MINUTES.toMillis(1));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    boolean unused =
+        Waiting.despiteInterrupts(
+            TimeUnit.MINUTES.toNanos(1),
+            scheduler,
+            nanos -> {
+              TimeUnit.NANOSECONDS.timedJoin(thread, nanos);
+              return !thread.isAlive();
+            });
     whenClosed.accept(this);
   }
 }

@@ -85,6 +85,30 @@ public final class Waiting {
     }
   }
 
+  /** Waits for up to the given time, and returns whether the awaited thing has happened. */
+  public interface TimedWait {
+    boolean await(long nanos) throws InterruptedException;
+  }
+
+  /** Repeats a wait that is interrupted, for the rest of its time; sets the flag afterwards. */
+  public static boolean despiteInterrupts(long nanos, Ticker ticker, TimedWait wait) {
+    long end = ticker.nanos() + nanos;
+    boolean interrupted = false;
+    try {
+      for (long left = nanos; ; left = Math.max(0, end - ticker.nanos())) {
+        try {
+          return wait.await(left);
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
   /** The exception itself, with this thread's stack, if it is one of ours; else wrapped. */
   public static RuntimeException forCaller(Throwable error) {
     Throwable cause = CompletionCause.of(error);

@@ -116,18 +116,17 @@ public final class Worker implements AutoCloseable {
     }
   }
 
-  /** Waits up to the given time until no run is due or under way; true if none is. */
+  /**
+   * Waits up to the given time until no run is due or under way; true if none is. An interrupt does
+   * not end the wait, or the task would go on using what its owner takes to be free.
+   */
   public boolean awaitEnd(long time, TimeUnit unit) {
     CountDownLatch end;
     synchronized (this) {
       end = ended;
     }
-    try {
-      return end.await(time, unit);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return end.getCount() == 0;
-    }
+    return Waiting.despiteInterrupts(
+        unit.toNanos(time), scheduler, nanos -> end.await(nanos, TimeUnit.NANOSECONDS));
   }
 
   /** Asks the task to stop, and waits up to 30 s for its end. The task itself does not wait. */

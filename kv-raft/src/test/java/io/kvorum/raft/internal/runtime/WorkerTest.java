@@ -132,6 +132,26 @@ class WorkerTest {
   }
 
   @Test
+  void aCloseInAnInterruptedThreadWaitsForTheRun() throws Exception {
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    Thread closer = Thread.currentThread();
+    start(
+        () -> {
+          begun.complete(true);
+          await().until(() -> worker.isStopping() && !closer.isInterrupted());
+          ended.complete(true);
+        });
+    boolean unused = begun.get(15, TimeUnit.SECONDS);
+
+    closer.interrupt();
+    worker.close();
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(ended).isDone();
+  }
+
+  @Test
   void breakOffInterruptsTheRun() throws Exception {
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     start(
