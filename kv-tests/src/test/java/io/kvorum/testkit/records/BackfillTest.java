@@ -212,12 +212,12 @@ class BackfillTest {
   void aFailureNamesItsRowAndTheNextCallContinuesThere() {
     try (Instances app = new Instances(Setup.NODES)) {
       Table<Integer, Item> table = filled(app.kv(0), 50);
-      AtomicBoolean hasFailed = new AtomicBoolean();
+      AtomicBoolean isBroken = new AtomicBoolean(true);
       RuntimeException cause = new IllegalStateException("no name");
       BiConsumer<Transaction, Item> action =
           (tx, item) -> {
             table.in(tx).update(item.id(), Item::raise);
-            if (item.id() == 37 && !hasFailed.getAndSet(true)) {
+            if (item.id() == 37 && isBroken.get()) {
               throw cause;
             }
           };
@@ -228,6 +228,7 @@ class BackfillTest {
           .isSameAs(cause);
       assertThat(rows(table)).allMatch(item -> item.raised() == (item.id() < 37 ? 1 : 0));
 
+      isBroken.set(false);
       app.kv(0).put(bytes("t/row/0000000000000000040"), bytes("damaged"));
       table.insert(new Item(50, 1, 0));
       assertThatThrownBy(() -> table.backfill("raise", action))

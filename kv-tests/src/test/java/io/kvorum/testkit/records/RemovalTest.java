@@ -250,19 +250,24 @@ class RemovalTest {
     assertThat(ids()).allMatch(id -> id <= 1_050);
   }
 
-  @Test
-  void aFilterThatThrowsEndsTheCallAndItsStepRemovesNothing() {
+  /* After any other commit the step runs again before it throws, so the filter judges the row. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFilterThatThrowsEndsTheCallAndItsStepRemovesNothing(boolean meetsOtherCommit) {
     sessions.putAll(IntStream.range(0, 100).mapToObj(id -> new Session(id, "ann", id)).toList());
     for (RuntimeException failure :
         List.of(
             new InvalidArgumentException("its own"), new UnavailableException("its own", null))) {
-      AtomicInteger tested = new AtomicInteger();
+      AtomicBoolean isCommitDue = new AtomicBoolean(meetsOtherCommit);
       KvListing<?> failing =
           sessions
               .entries()
               .filter(
                   row -> {
-                    if (tested.incrementAndGet() == 90) {
+                    if (isCommitDue.getAndSet(false)) {
+                      Instances.inAnotherThread(() -> kv.put(bytes("other"), bytes("")));
+                    }
+                    if (row.getKey() == 89) {
                       throw failure;
                     }
                     return true;
