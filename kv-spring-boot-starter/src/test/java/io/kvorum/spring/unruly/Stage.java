@@ -3,7 +3,6 @@ package io.kvorum.spring.unruly;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
@@ -14,10 +13,12 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.ReplicaHash;
 import io.kvorum.spring.KvorumLockRegistry;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.process.SameHash;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,15 +109,22 @@ final class Stage implements AutoCloseable {
       assertThat(node.ready().isYes()).as("%s", node.ready()).isTrue();
       assertThat(node.lockWaiters()).isZero();
     }
-    await("equal hashes in both groups")
-        .atMost(PATIENCE)
-        .until(
-            () ->
-                nodes().stream()
-                        .map(node -> List.of(node.hash(), node.groups().get(SECOND_GROUP).hash()))
-                        .distinct()
-                        .count()
-                    == 1);
+    checkHashes(KvGroups.FIRST, KvNode::hash);
+    checkHashes(SECOND_GROUP, node -> node.groups().get(SECOND_GROUP).hash());
+  }
+
+  private void checkHashes(String group, Function<KvNode, ReplicaHash> hashOf) {
+    var unused =
+        SameHash.await(
+            cluster.ids(),
+            id -> {
+              long begun = System.nanoTime();
+              ReplicaHash hash = hashOf.apply(cluster.node(id));
+              Duration took = Duration.ofNanos(System.nanoTime() - begun);
+              System.out.println(group + " at " + id + ": " + hash + " in " + took);
+              return hash;
+            },
+            PATIENCE);
   }
 
   @Override
