@@ -14,16 +14,16 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Spliterator;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All entries of a range, read in pages from the state of the first page. Between two pages nothing
  * is open, so nothing needs to be closed. A page takes all entries that its cursor has fetched.
  */
-public final class EntryPages implements Spliterator<KeyValue> {
+public final class EntryPages {
 
-  static final int KIND = ORDERED | DISTINCT | NONNULL | IMMUTABLE;
+  static final int KIND =
+      Spliterator.ORDERED | Spliterator.DISTINCT | Spliterator.NONNULL | Spliterator.IMMUTABLE;
 
   /** Many streams end after a few entries. */
   private static final int FIRST_ENTRIES = 100;
@@ -45,17 +45,17 @@ public final class EntryPages implements Spliterator<KeyValue> {
     this.timestamp = StoreInternals.of(kv).listingReads().snapshotOf(range, options);
   }
 
-  @Override
-  public boolean tryAdvance(Consumer<? super KeyValue> action) {
+  /** The entries of all pages, one by one. */
+  Spliterator<KeyValue> entries() {
+    return new UnsplitItems<>(this::nextEntry, KIND);
+  }
+
+  private @Nullable KeyValue nextEntry() {
     if (!page.hasNext() && rest != null) {
       page = next(rest).iterator();
       wanted = PAGE_ENTRIES;
     }
-    if (!page.hasNext()) {
-      return false;
-    }
-    action.accept(page.next());
-    return true;
+    return page.hasNext() ? page.next() : null;
   }
 
   /** The memory that the key and the value of an entry take. */
@@ -88,20 +88,5 @@ public final class EntryPages implements Spliterator<KeyValue> {
     }
     rest = after;
     return entries;
-  }
-
-  @Override
-  public @Nullable Spliterator<KeyValue> trySplit() {
-    return null;
-  }
-
-  @Override
-  public long estimateSize() {
-    return Long.MAX_VALUE;
-  }
-
-  @Override
-  public int characteristics() {
-    return KIND;
   }
 }

@@ -159,7 +159,7 @@ public sealed interface RangeReader {
 
     @Override
     public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
-      return new EntryPages(kv, range, reverse, options);
+      return new EntryPages(kv, range, reverse, options).entries();
     }
   }
 
