@@ -91,7 +91,7 @@ final class RuntimeRules {
           Map.entry("api.MirrorThreads", BOTH),
           Map.entry("api.ReplicatedKv", CLOCK),
           Map.entry("api.internal.time.HostTime", CLOCK),
-          Map.entry("api.internal.RetryLoop", EnumSet.of(Use.THREAD, Use.SLEEP)),
+          Map.entry("api.internal.RetryLoop", EnumSet.of(Use.THREAD, Use.CLOCK, Use.SLEEP)),
           Map.entry("api.internal.StepLoop", EnumSet.of(Use.CLOCK, Use.SLEEP)),
           Map.entry("api.lock.LeaderLoop", EnumSet.of(Use.SLEEP)),
           Map.entry("api.lock.AnnouncedKey", CLOCK),

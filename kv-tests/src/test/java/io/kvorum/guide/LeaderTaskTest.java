@@ -111,6 +111,38 @@ class LeaderTaskTest {
   }
 
   @Test
+  void aCloseThatIsInterruptedStillWaitsForTheTask() throws InterruptedException {
+    Thread closing = Thread.currentThread();
+    CountDownLatch isLeading = new CountDownLatch(1);
+    AtomicBoolean hasCleanedUp = new AtomicBoolean();
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {});
+        Lease lease = Lease.open(group.kv(), LIFE)) {
+      BackgroundTask task =
+          lease.runAsLeader(
+              "job",
+              "me",
+              DAY,
+              leadership -> {
+                try {
+                  isLeading.countDown();
+                  new CountDownLatch(1).await();
+                } finally {
+                  Thread.sleep(100);
+                  closing.interrupt();
+                  Thread.sleep(100);
+                  hasCleanedUp.set(true);
+                }
+              });
+      isLeading.await();
+
+      task.close();
+
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(hasCleanedUp).isTrue();
+    }
+  }
+
+  @Test
   void aTaskThatThrowsResignsAndIsRetried() throws InterruptedException {
     AtomicBoolean isBroken = new AtomicBoolean(true);
     try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {});

@@ -19,7 +19,7 @@ public final class RetryLoop implements BackgroundTask {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
   private static final long FIRST_BACKOFF_MILLIS = 100;
   private static final long MAX_BACKOFF_MILLIS = 10_000;
-  private static final long CLOSE_MILLIS = 10_000;
+  private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Works for as long as the loop {@link RetryLoop#isRunning}, or until it has to start over. */
   public interface Attempt {
@@ -102,11 +102,14 @@ public final class RetryLoop implements BackgroundTask {
       return;
     }
     thread.interrupt();
-    boolean wasInterrupted = Thread.interrupted();
-    try {
-      thread.join(CLOSE_MILLIS);
-    } catch (InterruptedException e) {
-      wasInterrupted = true;
+    boolean wasInterrupted = false;
+    long end = System.nanoTime() + CLOSE_NANOS;
+    while (thread.isAlive() && end - System.nanoTime() > 0) {
+      try {
+        TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      }
     }
     if (thread.isAlive()) {
       LOG.warn(
