@@ -173,12 +173,21 @@ public final class StepLoop {
     return wasRepeated;
   }
 
-  /** Makes a conditional write, and returns whether it was applied, also after its timeout. */
+  /**
+   * Makes a conditional write, and returns whether its conditions have held. A write that has timed
+   * out without effect is repeated, because that says nothing about its conditions.
+   */
   public boolean write(Supplier<Boolean> write) {
-    try {
-      return read(write);
-    } catch (OutcomeUnknownException unknown) {
-      return outcomeOf(unknown, new Failures()) instanceof RequestOutcome.Committed;
+    Failures failures = null; // their time counts from the first
+    while (true) {
+      try {
+        return read(write);
+      } catch (OutcomeUnknownException unknown) {
+        failures = failures == null ? new Failures() : failures;
+        if (outcomeOf(unknown, failures) instanceof RequestOutcome.Committed) {
+          return true;
+        }
+      }
     }
   }
 

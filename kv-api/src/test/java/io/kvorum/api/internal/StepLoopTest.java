@@ -22,6 +22,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -193,12 +194,17 @@ class StepLoopTest {
           throw noAnswer;
         };
     outcomes.add(() -> new RequestOutcome.Committed(COMMIT));
-    outcomes.add(RequestOutcome.NeverApplied::new);
-    outcomes.add(RequestOutcome.Forgotten::new);
-
     assertThat(loop.write(late)).isTrue();
-    assertThat(loop.write(late)).isFalse();
+
+    outcomes.add(RequestOutcome.Forgotten::new);
     assertThatThrownBy(() -> loop.write(late)).isSameAs(noAnswer);
+
+    outcomes.add(RequestOutcome.NeverApplied::new);
+    assertThat(loop.write(() -> outcomes.isEmpty() || late.get())).isTrue();
+
+    outcomes.addAll(Collections.nCopies(5, RequestOutcome.NeverApplied::new));
+    assertThatThrownBy(() -> loop.write(late)).isSameAs(noAnswer);
+    assertThat(outcomes).isEmpty();
   }
 
   @Test
