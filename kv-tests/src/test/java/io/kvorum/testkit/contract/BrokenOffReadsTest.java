@@ -13,6 +13,7 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
@@ -32,6 +33,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -48,6 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class BrokenOffReadsTest {
 
   record Row(int id, int half) {}
+
+  record Filed(String folder, int id) {}
 
   private static final int KEYS = 3_000;
   private static final KeyRange RANGE = KeyRange.prefix(bytes("m/"));
@@ -171,6 +175,25 @@ final class BrokenOffReadsTest {
     Iterator<?> merged = remote.entriesBy("half").underAny(List.of(0, 1)).stream().iterator();
     Throwable first = interruptAfterFirst(merged, new ArrayList<>());
     assertThatThrownBy(merged::hasNext).isInstanceOf(IllegalStateException.class).hasCause(first);
+  }
+
+  /* The keys under an empty text are no range of their own, so each is tested. */
+  @Test
+  void anIteratorKeepsTheEntryThatItWasAboutToTest() {
+    KvMap<Filed, String> map =
+        stores.client.kv().map("filed/", Codec.ofRecord(Filed.class), Codec.utf8());
+    List<Filed> keys = IntStream.range(0, KEYS).mapToObj(id -> new Filed("", id)).toList();
+    map.putAll(keys.stream().collect(Collectors.toMap(key -> key, key -> "")));
+    Iterator<Filed> items = map.keys().under("").stream().iterator();
+    List<Filed> found = new ArrayList<>();
+    while (found.size() < KEYS / 2) {
+      found.add(items.next());
+    }
+
+    interruptAfterFirst(items, found);
+
+    items.forEachRemaining(found::add);
+    assertThat(found).isEqualTo(keys);
   }
 
   @Test

@@ -32,14 +32,23 @@ interface MatchCursor {
   }
 
   default MatchCursor filter(Predicate<Match> test, ReadDeadline time) {
-    return () -> {
-      for (Match match = next(); match != null; match = next()) {
-        time.checkAtEntry();
-        if (test.test(match)) {
-          return match;
+    MatchCursor all = this;
+    return new MatchCursor() {
+      /** Kept while the time is checked, so that a read can continue after an interrupt. */
+      private @Nullable Match untested;
+
+      @Override
+      public @Nullable Match next() {
+        while (untested != null || (untested = all.next()) != null) {
+          Match match = untested;
+          time.checkAtEntry();
+          untested = null;
+          if (test.test(match)) {
+            return match;
+          }
         }
+        return null;
       }
-      return null;
     };
   }
 
