@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -200,15 +201,17 @@ public final class Workers implements AutoCloseable {
 
   /*
    * A wrapper does not report that it has changed its node, so it is asked. It is asked once more
-   * after the last node has closed, because it may open one on demand.
+   * after the last node has closed, because it may open one on demand. That may fail, so only a
+   * wrapper that has led to a closed node is left alone.
    */
   private void resumeWithNextNode() {
     long pause = FIRST_PAUSE_MILLIS;
-    boolean wasAskedLast = false;
-    while (!(wasAskedLast && waitsWithoutThread()) && !stopsWithin(pause)) {
-      boolean hasEnded = current().hasEnded();
-      wasAskedLast = hasEnded && OpenStores.isNoneOpen();
-      if (hasEnded && leadsToOpenNode()) {
+    boolean hasAnsweredLast = false;
+    while (!(hasAnsweredLast && waitsWithoutThread()) && !stopsWithin(pause)) {
+      boolean isNoneOpen = OpenStores.isNoneOpen();
+      StoreInternals node = current().hasEnded() ? nodeBehindWrapper() : null;
+      hasAnsweredLast = isNoneOpen && node != null;
+      if (node != null && !node.isClosedForGood()) {
         try {
           startThreads();
           return;
@@ -220,9 +223,9 @@ public final class Workers implements AutoCloseable {
     }
   }
 
-  private boolean leadsToOpenNode() {
+  private @Nullable StoreInternals nodeBehindWrapper() {
     StoreInternals target = StoreInternals.of(queue.kv).target();
-    return !(target instanceof WrappedStore) && !target.isClosedForGood();
+    return target instanceof WrappedStore ? null : target;
   }
 
   private boolean stopsWithin(long millis) {

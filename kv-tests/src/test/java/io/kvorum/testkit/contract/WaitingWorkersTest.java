@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,10 +81,14 @@ class WaitingWorkersTest {
 
     private static void resumesOnANodeThatTheWrapperOpens(Path dir) throws InterruptedException {
       AtomicReference<KvNode> node = new AtomicReference<>(KvNode.open(dir));
+      AtomicInteger opens = new AtomicInteger();
       InvocationHandler onDemand =
           (proxy, method, arguments) -> {
             if (Thread.currentThread().getName().startsWith("kvorum-resume")
                 && !requireNonNull(node.get()).live().isYes()) {
+              if (opens.incrementAndGet() <= 3) {
+                throw new UnavailableException("the disk is not mounted yet", null);
+              }
               node.set(KvNode.open(dir));
             }
             return Proxy.getInvocationHandler(Decorated.of(requireNonNull(node.get()).kv()))
