@@ -68,7 +68,17 @@ final class ClassLoadersTest {
   /* The loader in each kind of thread that runs an application's code. */
   private static Map<String, ClassLoader> loadersOfCallbacks(ReplicatedKv kv) throws Exception {
     Map<String, ClassLoader> seen = new TreeMap<>();
-    seen.put("body", awaited(kv.transactAsync(tx -> loader())));
+    CompletableFuture<ClassLoader> onCommit = new CompletableFuture<>();
+    seen.put(
+        "body",
+        awaited(
+            kv.transactAsync(
+                tx -> {
+                  tx.put(EveryStore.bytes("k"), EveryStore.bytes("v"));
+                  tx.onCommit(commit -> onCommit.complete(loader()));
+                  return loader();
+                })));
+    seen.put("onCommit", awaited(onCommit));
     KvMap<String, String> map = kv.map("m/", Codec.utf8(), Codec.utf8());
     map.put("a", "loaded");
     CompletableFuture<ClassLoader> inCodec = new CompletableFuture<>();

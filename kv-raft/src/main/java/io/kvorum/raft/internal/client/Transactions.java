@@ -53,12 +53,7 @@ final class Transactions {
       Function<Transaction, T> callers, Deadline deadline) {
     Preconditions.notNull(callers, "body");
     ClassLoader loader = Daemons.taskLoader(router.threads().scheduler().classLoader());
-    Function<Transaction, T> body =
-        tx -> {
-          try (Daemons.LoaderScope scope = Daemons.use(loader)) {
-            return callers.apply(tx);
-          }
-        };
+    Function<Transaction, T> body = tx -> with(loader, () -> callers.apply(tx));
     return router
         .<TransactionCall.Run<?, ?, T>>callAsync(
             deadline,
@@ -66,7 +61,7 @@ final class Transactions {
                 CompletableFuture.completedFuture(call(routing, body, deadline, router.threads()))
                     .thenCompose(TransactionCall::start)
                     .thenApply(last -> counted(routing, last)))
-        .thenCompose(last -> end(last, deadline))
+        .thenCompose(last -> end(last, loader, deadline))
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(CompletionCause.of(error)));
   }
 
@@ -99,11 +94,17 @@ final class Transactions {
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> end(
-      TransactionCall.Run<?, ?, T> last, Deadline deadline) {
+      TransactionCall.Run<?, ?, T> last, ClassLoader loader, Deadline deadline) {
     Supplier<T> end = ApplicationCode.forFuture(last.end());
     return last.transaction().hasListener()
-        ? CompletableFuture.supplyAsync(end, router.threads().users(deadline))
+        ? CompletableFuture.supplyAsync(() -> with(loader, end), router.threads().users(deadline))
         : CompletableFuture.completedFuture(end.get());
+  }
+
+  private static <T extends @Nullable Object> T with(ClassLoader loader, Supplier<T> code) {
+    try (Daemons.LoaderScope scope = Daemons.use(loader)) {
+      return code.get();
+    }
   }
 
   /**
