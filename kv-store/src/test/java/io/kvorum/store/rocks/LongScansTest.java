@@ -14,6 +14,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.store.rocks.ThreadReads.Blocks;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -177,12 +178,16 @@ final class LongScansTest {
   @CsvSource({"1000, false, 0", "1000, true, 0", "100, false, 0", "100, true, 0", "1000, false, 5"})
   void aRepeatedScanEntersAFullCache(int pageSize, boolean reverse, int slide) {
     fillCache();
-    long[] missed =
+    List<Blocks> runs =
         IntStream.range(0, 3)
-            .mapToLong(run -> reads.missedBlocks(() -> report(run * slide, pageSize, reverse)))
-            .toArray();
-    assertThat(missed[1]).as("the first run has left most of it out").isGreaterThan(missed[0] / 2);
-    assertThat(missed[2]).as("its new keys, and the one after its end").isLessThan(slide + 2);
+            .mapToObj(run -> reads.blocks(() -> report(run * slide, pageSize, reverse)))
+            .toList();
+    assertThat(runs.get(1).found())
+        .as("the first run has left most of it out")
+        .isLessThan(runs.get(2).found() / 2);
+    assertThat(runs.get(2).missed())
+        .as("its new keys, and the one after its end")
+        .isLessThan(slide + 2);
   }
 
   @Test
@@ -193,13 +198,16 @@ final class LongScansTest {
   @Test
   void ofFiveRepeatedScansOfASixthOfTheCacheOneIsCached() {
     fillCache();
-    long[] missed = new long[5];
-    for (int run = 0; run < 3 * missed.length; run++) {
+    Blocks[] last = new Blocks[5];
+    for (int run = 0; run < 3 * last.length; run++) {
       KeyRange range = KeyRange.from(key(run % 5 * 2_000));
-      missed[run % 5] =
-          reads.missedBlocks(() -> assertThat(store.scanAt(range, 1_500, ts)).hasSize(1_500));
+      last[run % 5] = reads.blocks(() -> assertThat(store.scanAt(range, 1_500, ts)).hasSize(1_500));
     }
-    assertThat(Arrays.stream(missed).filter(blocks -> blocks < 10)).hasSize(1);
+    long most = Arrays.stream(last).mapToLong(Blocks::found).max().orElseThrow();
+    assertThat(last)
+        .filteredOn(scan -> scan.found() > most / 2)
+        .singleElement()
+        .satisfies(cached -> assertThat(cached.missed()).isLessThan(10));
   }
 
   private void fillCache() {

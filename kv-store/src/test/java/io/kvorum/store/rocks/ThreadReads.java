@@ -24,9 +24,27 @@ final class ThreadReads implements AutoCloseable {
         work, counts -> counts.getInternalKeySkippedCount() + counts.getSeekOnMemtableCount());
   }
 
-  /** The blocks that the cache has lacked. */
+  /**
+   * The blocks that the cache has lacked. On Windows, RocksDB reads ahead of a forward scan into a
+   * buffer of its own, and does not count the blocks that it takes from there.
+   */
   long missedBlocks(Runnable work) {
     return count(work, PerfContext::getBlockReadCount);
+  }
+
+  /** How often the cache has lacked a block, and how often it has held a block of data. */
+  record Blocks(long missed, long found) {}
+
+  Blocks blocks(Runnable work) {
+    long[] missed = new long[1];
+    long found =
+        count(
+            () -> missed[0] = missedBlocks(work),
+            counts ->
+                counts.getBlockCacheHitCount()
+                    - counts.getBlockCacheIndexHitCount()
+                    - counts.getBlockCacheFilterHitCount());
+    return new Blocks(missed[0], found);
   }
 
   private long count(Runnable work, ToLongFunction<PerfContext> figure) {

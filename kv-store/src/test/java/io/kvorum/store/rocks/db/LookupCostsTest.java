@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** When a store counts as cold, on a clock of the test. */
 final class LookupCostsTest {
@@ -78,6 +80,7 @@ final class LookupCostsTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: /proc") // Wine's server would open it
   void aThreadsWaitForACoreIsNotItsSleep() throws InterruptedException {
     assumeTrue(Files.exists(Path.of("/proc/thread-self/schedstat")), "Linux: /proc");
     long begun = System.nanoTime();
