@@ -3,6 +3,7 @@ package io.kvorum.store;
 
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,16 +39,38 @@ public enum Platform {
    * leaves the names in a directory to the journal of the file system.
    */
   void sync(Path path) throws IOException {
-    if (!opensDirectories() && Files.isDirectory(path)) {
+    if (this == WINDOWS) { // there an asynchronous channel would start threads that never end
+      if (!Files.isDirectory(path)) {
+        syncAgainAfterInterrupts(path, StandardOpenOption.WRITE);
+      }
       return;
     }
-    var access = this == WINDOWS ? StandardOpenOption.WRITE : StandardOpenOption.READ;
     // An interrupt does not close this kind of channel, and force runs on the calling thread.
-    try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(path, access)) {
+    try (AsynchronousFileChannel channel =
+        AsynchronousFileChannel.open(path, StandardOpenOption.READ)) {
       channel.force(true);
     } catch (UnsupportedOperationException ofAnotherFileSystem) {
-      try (FileChannel channel = FileChannel.open(path, access)) {
-        channel.force(true);
+      syncAgainAfterInterrupts(path, StandardOpenOption.READ);
+    }
+  }
+
+  /* Second best: the interrupt would hide an error that Linux reports to only one fsync. */
+  private static void syncAgainAfterInterrupts(Path path, StandardOpenOption access)
+      throws IOException {
+    boolean wasInterrupted = false;
+    try {
+      while (true) {
+        wasInterrupted |= Thread.interrupted();
+        try (FileChannel channel = FileChannel.open(path, access)) {
+          channel.force(true);
+          return;
+        } catch (ClosedByInterruptException e) {
+          wasInterrupted = true;
+        }
+      }
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
       }
     }
   }

@@ -10,7 +10,10 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +50,30 @@ class PlatformTest {
     assertThat(Files.readString(file)).isEqualTo("content");
     assertThatThrownBy(() -> Platform.WINDOWS.sync(dir.resolve("missing")))
         .isInstanceOf(NoSuchFileException.class);
+  }
+
+  @Test
+  void interruptsFailNoFsync() throws Exception {
+    Path file = Files.writeString(dir.resolve("file"), "content");
+    for (Platform platform : EnumSet.of(Platform.CURRENT, Platform.WINDOWS)) {
+      FutureTask<Boolean> syncs =
+          new FutureTask<>(
+              () -> {
+                for (int i = 0; i < 200; i++) {
+                  platform.sync(file);
+                }
+                Thread.currentThread().interrupt();
+                platform.sync(file);
+                return Thread.interrupted();
+              });
+      Thread thread = new Thread(syncs);
+      thread.start();
+      for (int i = 0; i < 200 && thread.isAlive(); i++) {
+        thread.interrupt();
+        LockSupport.parkNanos(50_000);
+      }
+      assertThat(syncs.get()).as("the flag is kept").isTrue();
+    }
   }
 
   @Test
