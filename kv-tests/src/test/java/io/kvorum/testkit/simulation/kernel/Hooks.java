@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.ref.WeakReference;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -355,6 +356,13 @@ public final class Hooks {
   /** No simulated fault loses the operating system's cache. */
   @Virtual
   public static void force(FileChannel channel, boolean metaData) throws IOException {
+    if (!channel.isOpen()) {
+      throw new ClosedChannelException();
+    }
+  }
+
+  @Virtual
+  public static void force(AsynchronousFileChannel channel, boolean metaData) throws IOException {
     if (!channel.isOpen()) {
       throw new ClosedChannelException();
     }

@@ -65,7 +65,7 @@ final class ProductRewriter extends ClassVisitor {
   private static final Pattern FILE_CHANGES =
       Pattern.compile(
           "java/nio/file/Files\\.(write.*|newOutputStream|move|copy|create.*|delete.*)"
-              + "|java/nio/channels/FileChannel\\.(write|force|truncate)");
+              + "|java/nio/channels/(Asynchronous)?FileChannel\\.(write|force|truncate)");
 
   private static final String INITIALISER = "<clinit>";
 
