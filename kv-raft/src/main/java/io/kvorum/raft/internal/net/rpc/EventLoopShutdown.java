@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.net.rpc;
 import java.util.List;
 import org.apache.ratis.thirdparty.io.netty.util.collection.IntObjectHashMap;
 import org.apache.ratis.thirdparty.io.netty.util.collection.IntObjectMap;
+import org.apache.ratis.thirdparty.io.netty.util.concurrent.DefaultPromise;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.GlobalEventExecutor;
 
 /*
@@ -24,7 +25,11 @@ final class EventLoopShutdown {
 
   static void prepare() {
     if (!isPrepared) {
-      List.of(IntObjectMap.class, IntObjectHashMap.class, GlobalEventExecutor.class)
+      List.of(
+              IntObjectMap.class,
+              IntObjectHashMap.class,
+              DefaultPromise.class,
+              GlobalEventExecutor.class)
           .forEach(EventLoopShutdown::loadInnerClasses);
       isPrepared = true;
     }
