@@ -175,9 +175,9 @@ final class Deployment {
   /** Makes a call at the nodes in turn until it succeeds, and fails the seed after a minute. */
   <T extends @Nullable Object> T insist(String what, Function<KvNode, T> call) {
     long end = kernel.nanos() + SECONDS.toNanos(60);
-    while (true) {
+    for (int turn = machines.indexOf(any()); ; turn++) {
       try {
-        return any().call(call).join();
+        return machines.get(turn % machines.size()).call(call).join();
       } catch (CompletionException e) {
         if (!(e.getCause() instanceof KvException) || kernel.nanos() > end) {
           throw new AssertionError(what + " has failed", e.getCause());
