@@ -13,6 +13,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
@@ -285,6 +286,10 @@ class MembersTest {
     }
     KvNode left = nodes.get("n1");
     left.kv().withTimeout(PATIENCE).put(KEY, KEY);
+    // Two make a commit. A directory that has never taken part would join as a new one.
+    await()
+        .atMost(PATIENCE)
+        .until(() -> ReplicaIdentity.find(folder.resolve("n3")).orElseThrow().isAdmitted());
     if (away) {
       nodes.remove("n3").close();
     }
