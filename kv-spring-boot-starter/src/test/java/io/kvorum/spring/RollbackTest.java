@@ -34,7 +34,10 @@ import org.springframework.session.Session;
 @Timeout(300)
 class RollbackTest {
 
-  /** Never collected: unloading their Netty would unregister the native methods of ours. */
+  /**
+   * Never collected: unloading their Netty would unregister the native methods of ours. Never
+   * closed: before 0.9, Netty's threads need further classes a second after the node's close.
+   */
   private static final List<ClassLoader> OLDER_LOADERS = new ArrayList<>();
 
   @TempDir Path dir;
@@ -67,8 +70,9 @@ class RollbackTest {
     assertThat(new Service().apply(properties, level)).isEqualTo(1);
 
     ClassLoader own = Thread.currentThread().getContextClassLoader();
-    try (URLClassLoader older = inFrontOfOurs(jars)) {
-      OLDER_LOADERS.add(older);
+    ClassLoader older = inFrontOfOurs(jars);
+    OLDER_LOADERS.add(older);
+    try {
       Thread.currentThread().setContextClassLoader(older);
       var service =
           (BiFunction<List<String>, Integer, Integer>)
