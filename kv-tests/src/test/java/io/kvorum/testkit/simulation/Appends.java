@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * for its version, and writes the next version under any key of that stream. Most also take an
  * offset from one counter, so they share turns. The others change a stream behind the back of a
  * turn. If a commit fails to check its range, two transactions write the same version.
+ *
+ * <p>A call takes no pending writes that its last run has scanned. So some calls choose another
+ * stream in each run, and their scans meet such writes.
  */
 final class Appends implements Workload {
 
@@ -40,7 +43,7 @@ final class Appends implements Workload {
    * @param offset 0 if none was taken
    * @param count of the stream's appends, if it was read; else the version
    */
-  private record Appended(long version, long offset, long count) {}
+  private record Appended(int stream, long version, long offset, long count) {}
 
   Appends(Load load) {
     this.load = load;
@@ -53,22 +56,29 @@ final class Appends implements Workload {
 
   @Override
   public void act(Session session) {
-    slots.offer(() -> append(session, load.random.nextInt(STREAMS)));
+    slots.offer(() -> append(session, load.random.nextInt(STREAMS), load.random.nextInt(2)));
   }
 
   @Override
   public void judge(Session session) {
     for (int stream = 0; stream < STREAMS; stream++) {
-      append(session, stream);
+      append(session, stream, 0);
     }
   }
 
-  private void append(Session session, int stream) {
-    long least = versions[stream];
+  /**
+   * @param step how many streams further each new run of the body goes
+   */
+  private void append(Session session, int first, int step) {
+    long[] before = versions.clone();
+    int[] runs = new int[1];
     long script = load.random.nextLong();
     ReplicatedKv store = session.kv();
-    Function<Transaction, Appended> body = tx -> run(tx, store, stream, new Random(script));
+    Function<Transaction, Appended> body =
+        tx -> run(tx, store, (first + step * runs[0]++) % STREAMS, new Random(script));
     Appended done = session.call("transact", kv -> kv.transact(body));
+    int stream = done.stream();
+    long least = before[stream];
     String version = "version " + done.version() + " of stream " + stream;
     load.check(done.version() > least, () -> version + " follows version " + least);
     load.check(taken.add(version), () -> "two transactions have written " + version);
@@ -98,7 +108,8 @@ final class Appends implements Workload {
     // Unless the body reads the count, the log adds to it, and a turn hands on only its key.
     byte[] count = Latin.bytes("append/count" + stream);
     tx.update(Update.add(count, 1));
-    return new Appended(version, offset, random.nextInt(4) == 0 ? number(tx.get(count)) : version);
+    return new Appended(
+        stream, version, offset, random.nextInt(4) == 0 ? number(tx.get(count)) : version);
   }
 
   private static long number(byte @Nullable [] value) {
