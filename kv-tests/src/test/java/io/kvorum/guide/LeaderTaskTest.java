@@ -59,6 +59,10 @@ class LeaderTaskTest {
     }
   }
 
+  private static BackgroundTask lead(Lease lease, Lease.LeaderTask task) {
+    return lease.runAsLeader("job", "me", DAY, task);
+  }
+
   private static void awaitBilled(KvMap<String, String> orders) {
     orders.put("1", "shipped");
     await().atMost(PATIENCE).until(() -> "billed".equals(orders.get("1")));
@@ -70,10 +74,8 @@ class LeaderTaskTest {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {});
         Lease lease = Lease.open(group.kv(), LIFE);
         BackgroundTask task =
-            lease.runAsLeader(
-                "job",
-                "me",
-                DAY,
+            lead(
+                lease,
                 leadership -> {
                   terms.add(leadership);
                   new CountDownLatch(1).await();
@@ -95,10 +97,8 @@ class LeaderTaskTest {
         KvMirror<String, String> mirror =
             group.kv().map("m/", Codec.utf8(), Codec.utf8()).mirror(1, PATIENCE);
         BackgroundTask task =
-            lease.runAsLeader(
-                "job",
-                "me",
-                DAY,
+            lead(
+                lease,
                 leadership -> {
                   terms.add(leadership);
                   mirror.await(Long.MAX_VALUE, DAY);
@@ -118,10 +118,8 @@ class LeaderTaskTest {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {});
         Lease lease = Lease.open(group.kv(), LIFE)) {
       BackgroundTask task =
-          lease.runAsLeader(
-              "job",
-              "me",
-              DAY,
+          lead(
+              lease,
               leadership -> {
                 try {
                   isLeading.countDown();
