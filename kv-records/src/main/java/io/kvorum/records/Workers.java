@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>On your own wrapper of the store, the threads end when the node behind it is closed, and start
  * again when the wrapper leads to an open node. A new call of {@link WorkQueue#work} for that queue
  * on that wrapper takes the place of such workers, and stops them for good. While no node or client
- * is open in this JVM, such workers have no thread.
+ * is open in this JVM, such workers have no thread, unless their wrapper throws when it is called.
  */
 public final class Workers implements AutoCloseable {
 
