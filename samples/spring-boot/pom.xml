@@ -20,7 +20,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <kvorum.version>0.10.0-SNAPSHOT</kvorum.version>
+    <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
     <shedlock.version>6.6.1</shedlock.version>
     <!-- The drill takes minutes: -Pnightly runs it too. -->
     <excludedGroups>nightly</excludedGroups>
