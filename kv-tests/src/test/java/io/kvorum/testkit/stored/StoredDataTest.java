@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.stored;
+
+import static io.kvorum.testkit.stored.StoredRelease.CENTURY;
+import static io.kvorum.testkit.stored.StoredRelease.PATIENCE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.KvGroup;
+import io.kvorum.raft.KvNode;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The data that each release has stored opens whole, and takes today's writes.
+ *
+ * <p>A row's last column is the content as 0.10 reads it: the number of entries, and a checksum of
+ * their keys, values, commit timestamps and expiries. It never changes. Each store starts twice, so
+ * that the second start reads what the first one has left.
+ */
+@Tag("slow")
+@Tag("gate")
+class StoredDataTest {
+
+  private static final long YEAR_2100 = Instant.parse("2100-01-01T00:00:00Z").toEpochMilli() << 16;
+
+  /** The entries that end with the lease of a killed process, and those that this test writes. */
+  private static final Pattern PASSING =
+      Pattern.compile("^(kvorum\\.lock/|services/|today/)|^\\w+/(live|build)/");
+
+  @TempDir Path folder;
+
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      textBlock =
+          """
+          0.1, sync-closed,    347 61bc5cc3
+          0.1, nosync-killed,  347 d604bb75
+          0.1, nowal-killed,   347 6003df4d
+          0.2, closed,         313 54a6dcc5
+          0.2, killed-nowal,   310 b5f01fe6
+          0.3, killed-nosync,  327 3a2b038e
+          0.3, killed-nowal,   327 c635b86d
+          0.3, service,        5 4cb54ce1
+          0.4, clearing,       5 ac5f8a2e
+          0.4, held,           10 46e68a65
+          0.4, restored,       10 51399bf7
+          0.4, forking,        10 51399bf7
+          0.5, audited,        1 c57e218
+          """)
+  void aReplicaWithoutAnAddressOpens(String version, String name, String content) throws Exception {
+    StoredRelease stored = new StoredRelease(version, folder, name);
+    for (int start = 1; start <= 2; start++) {
+      try (stored) {
+        holdsAndTakesWrites(stored.start(name), content, start);
+      }
+    }
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      textBlock =
+          """
+          0.4, keeper, 4, 4 f226d513
+          0.5, killed, 4, 2054 8400788a
+          0.6, killed, 4, 143 d2b7e238
+          0.8, killed, 4, 1900 fb16006e
+          0.9, killed, 4, 2836 f86d72b5
+          """)
+  void aLoneMemberOpens(String version, String name, int port, String content) throws Exception {
+    StoredRelease stored = new StoredRelease(version, folder, name);
+    for (int start = 1; start <= 2; start++) {
+      try (stored) {
+        holdsAndTakesWrites(stored.start(name, port), content, start);
+      }
+    }
+  }
+
+  /** This is how a cluster older than 0.10 upgrades: all nodes stop, and start on this release. */
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      textBlock =
+          """
+          0.2,  three,  1 3 4,   312 30475c02
+          0.2,  groups, 5 6 7,   313 b396e3a2
+          0.3,  placed, 1 2 3 4, 654 cc84b1ac
+          0.5,  three,  1 2 3,   4102 a306c9f0
+          0.6,  three,  1 2 3,   70 6e3a5d7e
+          0.7,  leased, 1 2 3,   34 2f42e6a8
+          0.10, three,  1 2 3,   458 969abe9a
+          """)
+  void aStoppedClusterStarts(String version, String name, String members, String content)
+      throws Exception {
+    List<Integer> numbers = Stream.of(members.split(" ", -1)).map(Integer::valueOf).toList();
+    StoredRelease stored = new StoredRelease(version, folder, name);
+    for (int start = 1; start <= 2; start++) {
+      try (stored) {
+        List<KvNode> nodes = stored.startCluster(name, numbers);
+        await().until(() -> nodes.stream().allMatch(node -> node.ready().isYes()));
+        holdsAndTakesWrites(nodes.get(0), content, start);
+        await().until(() -> nodes.stream().map(KvNode::hash).distinct().count() == 1);
+      }
+    }
+  }
+
+  @ParameterizedTest(name = "{0} {1}")
+  @CsvSource(
+      textBlock =
+          """
+          0.2,  backups,          311 e402178a
+          0.2,  backup-stream,    269 545e6d8f
+          0.2,  groups-backup,    311 96454d6a
+          0.3,  backups,          280 6d29cd04
+          0.3,  placed-backups,   654 f74a55c5
+          0.4,  clearing-backups, 5 ac5f8a2e
+          0.4,  held-backups,     10 51399bf7
+          0.4,  bucket/kept,      4 f226d513
+          0.5,  backups,          2054 8400788a
+          0.5,  assigned,         1 1f5e74f
+          0.6,  backups,          143 d2b7e238
+          0.7,  backups,          34 2f42e6a8
+          0.8,  backups,          1900 fb16006e
+          0.9,  backups,          2836 f86d72b5
+          0.10, backups,          458 969abe9a
+          """)
+  void aBackupRestores(String version, String name, String content) throws Exception {
+    try (StoredRelease stored = new StoredRelease(version, folder, name)) {
+      holdsAndTakesWrites(stored.restore(name), content, 1);
+    }
+  }
+
+  record Person(
+      String id, String email, String city, BigDecimal debt, LocalDate born, Instant seen) {}
+
+  record Task(String key, String what, int weight) {}
+
+  @ParameterizedTest
+  @CsvSource({"0.6", "0.10"})
+  void storedRowsAreFoundAndStoredJobsRun(String version) throws Exception {
+    try (StoredRelease stored = new StoredRelease(version, folder, "backups")) {
+      ReplicatedKv kv = stored.restore("backups").kv();
+      Table<String, Person> people =
+          Table.builder("people", Person.class, "id", String.class)
+              .uniqueIndex("by-email", "email")
+              .index("by-city", "city", "born")
+              .open(kv);
+      assertThat(people.entriesBy("by-city").under("Rome").map(KvEntry::getKey).stream())
+          .containsExactly("ann", "bob");
+      assertThat(requireNonNull(people.getBy("by-email", "bob@example.com")).born())
+          .isEqualTo(LocalDate.of(2000, 2, 3));
+
+      Set<String> done = ConcurrentHashMap.newKeySet();
+      WorkQueue<Task> mail = WorkQueue.builder("mail", Task.class).added("weight", 1).open(kv);
+      try (Workers unused = mail.work(2, job -> done.add(job.payload().what()))) {
+        await()
+            .untilAsserted(
+                () ->
+                    assertThat(done)
+                        .contains("plain", "chosen", "failed", "postponed", "running 1", "hourly"));
+      }
+      assertThat(done).doesNotContain("dead", "cancelled", "in a century");
+    }
+  }
+
+  private static void holdsAndTakesWrites(KvNode node, String content, long start)
+      throws IOException {
+    List<ReplicatedKv> stores = new ArrayList<>(List.of(node.kv()));
+    if (!node.groups().ranges().isEmpty()) {
+      stores.add(node.groups().sharded()); // too: the routes of 0.2 leave the first group out
+    }
+    assertThat(content(stores)).isEqualTo(content);
+
+    ReplicatedKv kv = stores.get(stores.size() - 1);
+    await().until(() -> node.featureLevel() == 5);
+    for (KvGroup group : node.groups().all().values()) {
+      await().until(() -> group.featureLevel() == 5);
+    }
+    assertThat(kv.counter("today/starts").increment()).isEqualTo(start);
+    KvMap<String, Long> tokens = kv.map("today/tokens/", Codec.utf8(), Codec.int64());
+    try (Lease lease = Lease.open(kv, PATIENCE);
+        HeldLock lock = lease.lock("today", PATIENCE)) {
+      tokens.guardedBy(lock).put("newest", lock.token(), CENTURY);
+      assertThat(tokens.get("newest")).isEqualTo(lock.token());
+    }
+  }
+
+  private static String content(List<ReplicatedKv> stores) throws IOException {
+    CRC32C checksum = new CRC32C();
+    int entries = 0;
+    for (ReplicatedKv kv : stores) {
+      try (MvccCursor cursor = kv.openCursor(KeyRange.all())) {
+        while (cursor.next()) {
+          long expiry = cursor.expireAt();
+          if ((expiry != 0 && expiry < YEAR_2100)
+              || PASSING.matcher(new String(cursor.key(), ISO_8859_1)).find()) {
+            continue;
+          }
+          entries++;
+          checksum.update(cursor.key());
+          checksum.update(
+              ByteBuffer.allocate(16).putLong(cursor.commitTs()).putLong(expiry).flip());
+          checksum.update(cursor.isLarge() ? large(kv, cursor.key()) : cursor.value());
+        }
+      }
+    }
+    return entries + " " + Long.toHexString(checksum.getValue());
+  }
+
+  private static byte[] large(ReplicatedKv kv, byte[] key) throws IOException {
+    try (LargeValue value = requireNonNull(kv.openStream(key), new String(key, UTF_8))) {
+      return value.readAllBytes();
+    }
+  }
+}
