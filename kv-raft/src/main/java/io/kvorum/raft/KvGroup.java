@@ -19,7 +19,7 @@ import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicatedStoreView;
 import io.kvorum.raft.internal.node.replica.StoreHash;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -192,7 +192,7 @@ public final class KvGroup {
     Preconditions.notNull(address, "address");
     Preconditions.notNull(timeout, "timeout");
     Replica group = servingReplica();
-    group.membership().change().add(id, Member.of(id, address).address(), timeout);
+    group.membership().change().add(id, PeerAddress.of(id, address).address(), timeout);
   }
 
   /** As {@link KvNode#replaceMember}, for this group. */
@@ -202,7 +202,7 @@ public final class KvGroup {
     Preconditions.notNull(address, "address");
     Preconditions.notNull(timeout, "timeout");
     Replica group = servingReplica();
-    group.membership().change().replace(old, id, Member.of(id, address).address(), timeout);
+    group.membership().change().replace(old, id, PeerAddress.of(id, address).address(), timeout);
   }
 
   /** As {@link KvNode#featureLevel}, for this group. */

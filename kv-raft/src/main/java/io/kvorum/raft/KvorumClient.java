@@ -13,8 +13,8 @@ import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -204,7 +204,7 @@ public final class KvorumClient implements AutoCloseable {
       Preconditions.notNull(addresses, "addresses");
       List<String> given =
           Stream.of(addresses.split(",", -1))
-              .map(seed -> Member.of("seed", seed.strip()).address())
+              .map(seed -> PeerAddress.of("seed", seed.strip()).address())
               .distinct()
               .toList();
       given.forEach(HostNames::check);

@@ -14,7 +14,7 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.raft.internal.cluster.restore.RestoredDirectory;
 import io.kvorum.raft.internal.group.clock.MovableClock;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
-import io.kvorum.raft.internal.group.write.LeaderRoute;
+import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.net.tls.Tls;
 import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.net.tls.Wiretap;
@@ -24,8 +24,8 @@ import io.kvorum.raft.internal.node.resources.Founding;
 import io.kvorum.raft.internal.node.resources.GroupProfile;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ManualRemovals;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.Startup;
 import io.kvorum.raft.internal.node.startup.DefaultId;
 import io.kvorum.raft.internal.node.startup.MemberNames;
@@ -73,12 +73,12 @@ final class NodeBuilder
   private static final Duration MAX_UPLOAD = Duration.ofMillis(InterpreterLimits.MAX_UPLOAD_MILLIS);
 
   private @Nullable Path dataDir;
-  private @Nullable Member peer;
+  private @Nullable PeerAddress peer;
   private @Nullable String idInGroup;
-  private @Nullable Member announced; // its id does not count, nor does that of the next one
-  private @Nullable Member bind;
+  private @Nullable PeerAddress announced; // its id does not count, nor does that of the next one
+  private @Nullable PeerAddress bind;
   private Duration startTimeout = Duration.ofMinutes(5);
-  private @Nullable Map<String, Member> group;
+  private @Nullable Map<String, PeerAddress> group;
   private String cluster = DEFAULT_CLUSTER;
   private StoreOptions storeOptions = StoreOptions.defaults();
   private @Nullable SyncMode syncMode;
@@ -127,7 +127,7 @@ final class NodeBuilder
   public KvNode.Builder peer(String id, String address) {
     Preconditions.notNull(id, "id");
     Preconditions.notNull(address, "address");
-    peer = Member.of(id, address);
+    peer = PeerAddress.of(id, address);
     idInGroup = null;
     return this;
   }
@@ -143,14 +143,14 @@ final class NodeBuilder
   @Override
   public KvNode.Builder address(String address) {
     Preconditions.notNull(address, "address");
-    announced = Member.of("self", address);
+    announced = PeerAddress.of("self", address);
     return this;
   }
 
   @Override
   public KvNode.Builder bind(String address) {
     Preconditions.notNull(address, "address");
-    bind = Member.of("self", address);
+    bind = PeerAddress.of("self", address);
     return this;
   }
 
@@ -164,7 +164,7 @@ final class NodeBuilder
   @Override
   public KvNode.Builder group(String peers) {
     Preconditions.notNull(peers, "peers");
-    group = Member.group(peers);
+    group = PeerAddress.group(peers);
     return this;
   }
 
@@ -221,7 +221,7 @@ final class NodeBuilder
     Preconditions.notNull(addresses, "addresses");
     List<String> given = new ArrayList<>();
     for (String address : addresses.split(",", -1)) {
-      given.add(Member.of("joined", address.trim()).address());
+      given.add(PeerAddress.of("joined", address.trim()).address());
     }
     return List.copyOf(given);
   }
@@ -494,8 +494,8 @@ final class NodeBuilder
               + " address). "
               + USUAL_WAY);
     }
-    Member self = peer;
-    Map<String, Member> members = group;
+    PeerAddress self = peer;
+    Map<String, PeerAddress> members = group;
     String hostId = null;
     if (self == null && !seeds.isEmpty()) {
       String address = announced != null ? announced.address() : addressOfThisHost();
@@ -504,11 +504,11 @@ final class NodeBuilder
         hostId = MemberNames.idOf(MemberNames.ownHost(nameTimeout(), scheduler));
         id = DefaultId.of(dir, hostId);
       }
-      self = Member.of(id, address);
+      self = PeerAddress.of(id, address);
     } else if (idInGroup != null) {
       self = inGroup(idInGroup, members);
     } else if (self == null && members == null) {
-      self = new Member(DEFAULT_ID, "127.0.0.1", 0);
+      self = new PeerAddress(DEFAULT_ID, "127.0.0.1", 0);
     } else if (self == null) {
       throw new InvalidArgumentException(
           "peer is missing: set peer(id) to this replica's id in the group");
@@ -516,7 +516,7 @@ final class NodeBuilder
     if (members == null) {
       members = Map.of(self.id(), self);
     }
-    Member listed = inGroup(self.id(), members);
+    PeerAddress listed = inGroup(self.id(), members);
     if (!listed.equals(self)) {
       throw new InvalidArgumentException(
           "peer "
@@ -531,7 +531,7 @@ final class NodeBuilder
           "bind(...) also requires the address that other replicas connect to; set"
               + " address(...) or peer(id, address)");
     }
-    Member bound = bind == null ? self : Member.of(self.id(), bind.address());
+    PeerAddress bound = bind == null ? self : PeerAddress.of(self.id(), bind.address());
     checkLoopback(bound);
     checkCertificate(self);
     StoreOptions options = syncMode == null ? storeOptions : storeOptions.withFsmSyncMode(syncMode);
@@ -582,7 +582,7 @@ final class NodeBuilder
 
   private String addressOfThisHost() {
     List<Integer> ports =
-        seeds.stream().map(seed -> Member.of("seed", seed).port()).distinct().toList();
+        seeds.stream().map(seed -> PeerAddress.of("seed", seed).port()).distinct().toList();
     if (ports.size() > 1) {
       throw new InvalidArgumentException(
           "cannot choose a port to listen on, because it is ambiguous: the seeds have the"
@@ -600,7 +600,7 @@ final class NodeBuilder
     return replicas > 0 && !seeds.isEmpty() ? startTimeout : Duration.ZERO;
   }
 
-  private Bootstrap bootstrap(Member self, int members) {
+  private Bootstrap bootstrap(PeerAddress self, int members) {
     if (!seeds.isEmpty()) {
       return Bootstrap.SEEDS;
     }
@@ -622,7 +622,7 @@ final class NodeBuilder
         + COMPACTION_BYTES;
   }
 
-  private static Member inGroup(String id, @Nullable Map<String, Member> members) {
+  private static PeerAddress inGroup(String id, @Nullable Map<String, PeerAddress> members) {
     if (members == null) {
       throw new InvalidArgumentException(
           "peer "
@@ -630,14 +630,14 @@ final class NodeBuilder
               + " has no address: set peer(id, address), or list it in group(...). "
               + USUAL_WAY);
     }
-    Member listed = members.get(id);
+    PeerAddress listed = members.get(id);
     if (listed == null) {
       throw new InvalidArgumentException("peer " + id + " is not in the group " + members.keySet());
     }
     return listed;
   }
 
-  private void checkCertificate(Member self) {
+  private void checkCertificate(PeerAddress self) {
     Tls tls = transport.tls();
     Optional<String> flaw = tls == null ? Optional.empty() : tls.flaw(self.host());
     if (flaw.isPresent()) {
@@ -646,7 +646,7 @@ final class NodeBuilder
     }
   }
 
-  private void checkLoopback(Member self) {
+  private void checkLoopback(PeerAddress self) {
     InetAddress address = MemberNames.addressOf(self, nameTimeout(), scheduler);
     MemberNames.warnOfLoopback(self, address);
     if (!address.isLoopbackAddress() && transport.takesPlainText() && !insecureTransport) {

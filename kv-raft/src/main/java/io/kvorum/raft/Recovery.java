@@ -23,7 +23,7 @@ import io.kvorum.raft.internal.node.resources.DataDirectory;
 import io.kvorum.raft.internal.node.resources.Environment;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.raft.internal.node.resources.StoppedReplica;
 import io.kvorum.raft.internal.node.startup.HistoryFork;
@@ -326,7 +326,7 @@ public final class Recovery implements AutoCloseable {
               + " into a new cluster; call begin() without arguments to recover it within its"
               + " existing cluster");
     }
-    Member unused = Member.of(replica(), address);
+    PeerAddress unused = PeerAddress.of(replica(), address);
     if (cluster.isBlank() || cluster.equals(cluster())) {
       throw new InvalidArgumentException(
           "the new cluster needs a name other than \"" + cluster() + "\"");

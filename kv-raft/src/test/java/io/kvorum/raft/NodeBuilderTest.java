@@ -8,7 +8,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -23,7 +23,7 @@ class NodeBuilderTest {
     NodeBuilder builder = new NodeBuilder();
     builder.dataDir(Path.of("x"));
     GroupSettings settings = builder.settings();
-    assertThat(settings.members()).containsExactly(new Member("n1", "127.0.0.1", 0));
+    assertThat(settings.members()).containsExactly(new PeerAddress("n1", "127.0.0.1", 0));
     assertThat(settings.withPort(7).self().address()).isEqualTo("127.0.0.1:7");
   }
 

@@ -45,7 +45,7 @@ final class NodeRules {
           "net.rpc",
           "group group.log",
           "group.raft group.clock",
-          "group.rules",
+          "group.rules group.turns",
           "group.member group.write group.read group.maintenance",
           "group.watch group.blob",
           "group.disk",
@@ -60,6 +60,8 @@ final class NodeRules {
           "client.remote",
           "node.service",
           "node.resources",
+          "node.membership",
+          "node.health",
           "node.replica",
           "node.startup",
           "node",
@@ -220,7 +222,12 @@ final class NodeRules {
   void aNodeAndItsReplicasKnowNothingOfShardingPlacementOrBackups(JavaClasses product) {
     noClasses()
         .that()
-        .resideInAnyPackage(INTERNAL + "node", INTERNAL + "node.startup", INTERNAL + "node.replica")
+        .resideInAnyPackage(
+            INTERNAL + "node",
+            INTERNAL + "node.startup",
+            INTERNAL + "node.replica",
+            INTERNAL + "node.membership",
+            INTERNAL + "node.health")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(

@@ -10,7 +10,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -119,7 +119,7 @@ public final class ClusterView {
               (name, replica) -> {
                 if (!name.equals(Layout.FIRST)) {
                   GroupFolder.checkName(name); // it becomes the name of a directory
-                  replica.getVotersMap().forEach(Member::of);
+                  replica.getVotersMap().forEach(PeerAddress::of);
                 }
               });
       return !status.getCluster().isEmpty() && status.getCluster().equals(own.getCluster());

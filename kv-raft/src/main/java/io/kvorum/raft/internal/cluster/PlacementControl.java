@@ -14,8 +14,8 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.Bootstrap;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.startup.Seeds;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
@@ -116,7 +116,7 @@ public final class PlacementControl {
   public void drain(List<String> nodes, boolean allowsUnknown, Duration timeout, Origin origin) {
     Deadline deadline = context.scheduler().deadline(timeout);
     checkPlaced();
-    nodes.forEach(allowsUnknown ? Member::checkId : this::checkNode);
+    nodes.forEach(allowsUnknown ? PeerAddress::checkId : this::checkNode);
     PlacementProto unused =
         change(
             deadline,

@@ -20,7 +20,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
-import io.kvorum.raft.internal.node.replica.Membership;
+import io.kvorum.raft.internal.node.membership.Membership;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.node.resources.GroupFolder;

@@ -8,8 +8,8 @@ import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public final class ReplicaCalls {
    * @throws GroupExistsException if that would be a second group of this name
    */
   public HostedReplica add(String name, String members) {
-    Set<String> given = Member.group(members).keySet();
+    Set<String> given = PeerAddress.group(members).keySet();
     return replicas.exclusively(
         () -> {
           checkMayStart(name);

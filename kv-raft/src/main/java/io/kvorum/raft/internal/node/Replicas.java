@@ -14,8 +14,8 @@ import io.kvorum.raft.internal.node.replica.ReplicaOwner;
 import io.kvorum.raft.internal.node.resources.Closer;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.startup.DeferredFork;
 import io.kvorum.raft.internal.node.startup.StartPlan;
 import io.kvorum.store.DurableFiles;
@@ -185,7 +185,7 @@ public final class Replicas {
       if (folder.isRecovered()) {
         return open(folder, alone(folder));
       }
-      Map<String, Member> members = folder.members();
+      Map<String, PeerAddress> members = folder.members();
       if (members.isEmpty()) {
         members = folder.joinedMembers(settings(folder, List.of(), List.of()));
       }
@@ -221,7 +221,7 @@ public final class Replicas {
    * @throws GroupExistsException if the replica runs with other members
    */
   public HostedReplica found(String name, String members) {
-    Map<String, Member> given = Member.group(members);
+    Map<String, PeerAddress> given = PeerAddress.group(members);
     return change(
         name,
         folder -> {
@@ -479,8 +479,8 @@ public final class Replicas {
   }
 
   private GroupSettings joining(GroupFolder folder, Map<String, String> addresses) {
-    Map<String, Member> members = new TreeMap<>();
-    addresses.forEach((id, address) -> members.put(id, Member.of(id, address)));
+    Map<String, PeerAddress> members = new TreeMap<>();
+    addresses.forEach((id, address) -> members.put(id, PeerAddress.of(id, address)));
     members.put(context.id(), context.settings().self());
     return settings(folder, members.values(), List.copyOf(addresses.values()));
   }
@@ -491,7 +491,7 @@ public final class Replicas {
   }
 
   private GroupSettings settings(
-      GroupFolder folder, Collection<Member> members, List<String> toJoin) {
+      GroupFolder folder, Collection<PeerAddress> members, List<String> toJoin) {
     return context.group().ofGroup(folder.name(), folder.path(), members, toJoin);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -35,7 +35,7 @@ final class PortProbe {
   private volatile boolean isRunning;
   private final AtomicInteger failures = new AtomicInteger();
 
-  PortProbe(Member bound, Duration timeout, Executor threads) {
+  PortProbe(PeerAddress bound, Duration timeout, Executor threads) {
     // Resolved now, as the server does: later the name may stand for another host.
     InetSocketAddress own = new InetSocketAddress(bound.host(), bound.port());
     this.address =

@@ -10,8 +10,8 @@ import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.node.resources.Environment;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ListenAddress;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
@@ -100,7 +100,7 @@ public final class RatisEnvironment implements Environment {
 
   @Override
   public Listening listen(GroupSettings settings, PeerContacts calls, RpcServer.Handler requests) {
-    Member bound = settings.node().bound();
+    PeerAddress bound = settings.node().bound();
     int unused = ListenAddress.probe(bound);
     int longest = settings.messageBytes();
     NettyServerBuilder builder =

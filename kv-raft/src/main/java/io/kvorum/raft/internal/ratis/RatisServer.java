@@ -12,8 +12,8 @@ import io.kvorum.raft.internal.node.resources.Environment;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.HostedGroup;
 import io.kvorum.raft.internal.node.resources.ListenAddress;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.HeapSensor;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,7 +129,7 @@ final class RatisServer implements Environment.Raft {
     return added;
   }
 
-  private static RaftPeer peer(Member member) {
+  private static RaftPeer peer(PeerAddress member) {
     return RaftPeer.newBuilder().setId(member.id()).setAddress(member.address()).build();
   }
 

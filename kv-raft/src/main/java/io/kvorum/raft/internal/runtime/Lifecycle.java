@@ -15,14 +15,14 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class Lifecycle {
 
   private final String replica;
-  private final Activity activity;
+  private final RecentUse activity;
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /**
    * @param activity sees the calls
    */
-  public Lifecycle(String replica, Activity activity) {
+  public Lifecycle(String replica, RecentUse activity) {
     this.replica = replica;
     this.activity = activity;
   }

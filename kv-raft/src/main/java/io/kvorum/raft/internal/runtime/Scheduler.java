@@ -64,7 +64,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
   private final UserThreads upkeep;
   private final boolean ownsUpkeep;
   private final Runnable end;
-  private final LeaderNews leaderNews;
+  private final LeaderSignal leaderSignal;
   private volatile boolean closed;
   private volatile boolean stopping;
 
@@ -105,7 +105,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
             : new UserThreads("kvorum-" + node + "-upkeep", 1, CallThreads.MOST, this);
     this.ownsUpkeep = shared == null;
     this.end = end;
-    this.leaderNews = new LeaderNews(this, shared == null ? null : shared.leaderNews);
+    this.leaderSignal = new LeaderSignal(this, shared == null ? null : shared.leaderSignal);
   }
 
   /**
@@ -314,8 +314,8 @@ public final class Scheduler implements Ticker, AutoCloseable {
   }
 
   /** Ends the backoffs that wait for a leader. A {@link #share} passes its news on to this one. */
-  public LeaderNews leaderNews() {
-    return leaderNews;
+  public LeaderSignal leaderSignal() {
+    return leaderSignal;
   }
 
   /** Logs the failure of background work that nothing waits for, if it fails. */

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Watchdog;
@@ -26,7 +26,7 @@ final class NetworkErrorsTest {
   private final AtomicBoolean ranOut = new AtomicBoolean();
   private final AtomicBoolean isAppendLost = new AtomicBoolean();
   private final PortProbe idle =
-      new PortProbe(new Member("n1", "127.0.0.1", 0), PortProbe.TIMEOUT, attempt -> {});
+      new PortProbe(new PeerAddress("n1", "127.0.0.1", 0), PortProbe.TIMEOUT, attempt -> {});
   private final NetworkErrors errors =
       new NetworkErrors(scheduler, () -> ranOut.getAndSet(false), idle, isAppendLost::get);
   private final EventExecutorGroup loops = new DefaultEventLoopGroup(2);

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.internal.net.tls.Transport;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -81,7 +81,7 @@ final class PortProbeTest {
 
   private PortProbe probe(String host, int port, Duration timeout) {
     return new PortProbe(
-        new Member("n1", host, port),
+        new PeerAddress("n1", host, port),
         timeout,
         attempt -> {
           attempts++;

@@ -19,7 +19,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
-import io.kvorum.raft.internal.group.write.KeyWaitQueue;
+import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;

@@ -76,7 +76,7 @@ final class Failover {
     this.links = links;
     this.scheduler = scheduler;
     this.lifecycle = lifecycle;
-    leaderCache.onLeaderFound(scheduler.leaderNews()::announce);
+    leaderCache.onLeaderFound(scheduler.leaderSignal()::announce);
     leaderCache.onNewLeader(
         () -> {
           newLeaders.incrementAndGet();
@@ -199,7 +199,7 @@ final class Failover {
           giveUp();
           return;
         }
-        newsSeen = scheduler.leaderNews().count();
+        newsSeen = scheduler.leaderSignal().count();
         if (leadersSeen != newLeaders.get()) {
           leadersSeen = newLeaders.get();
           asked.clear();
@@ -279,7 +279,9 @@ final class Failover {
       boolean goesOn =
           (retries++ == 0 && !asked.isEmpty()) // one member that closes costs no pause
               ? scheduler.after(0, this::next) != null
-              : scheduler.leaderNews().retry(newsSeen, BACKOFF, retries - 1, deadline, this::next);
+              : scheduler
+                  .leaderSignal()
+                  .retry(newsSeen, BACKOFF, retries - 1, deadline, this::next);
       if (!goesOn) {
         giveUp();
       }

@@ -268,7 +268,7 @@ final class RemoteFeed {
       return () -> {};
     } else if (now == null) {
       isSearching = isNeeded;
-      newsSeen = scheduler.leaderNews().count();
+      newsSeen = scheduler.leaderSignal().count();
       isDeclined &= scheduler.nanos() - declinedNanos < DECLINED_NANOS;
       boolean opens = !isDeclined;
       long ts = reached.value() + 1;
@@ -344,7 +344,7 @@ final class RemoteFeed {
     }
     boolean unused =
         scheduler
-            .leaderNews()
+            .leaderSignal()
             .await(
                 seen,
                 nanos,

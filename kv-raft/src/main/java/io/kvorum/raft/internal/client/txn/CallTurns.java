@@ -6,8 +6,8 @@ import io.kvorum.api.KvException;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
-import io.kvorum.raft.internal.group.write.KeyWaitQueue;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -58,7 +58,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
   private byte @Nullable [] sharedKey;
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Queued(GroupWrites group, byte[] key, KeyWaitQueue.Place place) {}
+  private record Queued(GroupWrites group, byte[] key, KeyWaitQueue.Waiter place) {}
 
   CallTurns(TransactionBackend<S, V> backend, Deadline deadline) {
     this.backend = backend;
@@ -150,7 +150,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
     return rewritten.size() == 1 && writes(latest, conflict) ? rewritten.get(0) : conflict;
   }
 
-  /* A key that only the last run writes follows from another one, and its queue would be in vain. */
+  /* A key that differs between runs derives from another key, so waiting for it avoids no conflict. */
   private byte[] steady(byte[] key) {
     if (!writes(latest, key) || writes(previous, key)) {
       return key;
@@ -197,7 +197,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
   }
 
   /**
-   * Waits for a turn, and fails as {@link KeyWaitQueue.Place#reached} does.
+   * Waits for a turn, and fails as {@link KeyWaitQueue.Waiter#reached} does.
    *
    * @param key null: the next run takes no turn
    * @param last the run before
@@ -218,7 +218,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
     takesPending &= inTurn != null && !hasScanned(key, inTurn);
     boolean isBlind =
         parts.size() > 1 && parts.values().stream().allMatch(part -> part.request().readsNothing());
-    KeyWaitQueue.Place place =
+    KeyWaitQueue.Waiter place =
         group
             .turns()
             .join(key, since, canRunOn(wasOnPending || isBlind), deadline.remainingNanos());

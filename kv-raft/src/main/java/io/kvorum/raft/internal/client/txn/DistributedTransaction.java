@@ -13,7 +13,7 @@ import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;

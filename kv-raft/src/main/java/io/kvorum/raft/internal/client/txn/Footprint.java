@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.interpret.AssumedWrites;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -20,7 +20,7 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;

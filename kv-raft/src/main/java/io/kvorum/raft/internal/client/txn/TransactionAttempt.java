@@ -11,7 +11,7 @@ import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

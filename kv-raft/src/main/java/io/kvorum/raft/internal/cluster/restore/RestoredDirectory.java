@@ -20,7 +20,7 @@ import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.raft.internal.node.resources.StoppedReplica;
 import io.kvorum.raft.internal.node.startup.HistoryFork;
@@ -168,7 +168,7 @@ public final class RestoredDirectory {
           new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, true);
     }
     ReplicaIdentity.write(folder.path(), ofGroup);
-    Member self = settings.self(); // the start puts in where it listens then
+    PeerAddress self = settings.self(); // the start puts in where it listens then
     folder.begin(self.id() + "=" + self.withPort(Math.max(1, self.port())).address());
   }
 

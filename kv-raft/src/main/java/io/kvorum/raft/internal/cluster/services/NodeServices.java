@@ -42,8 +42,8 @@ import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ManualRemovals;
-import io.kvorum.raft.internal.node.resources.Member;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.Path;
@@ -179,8 +179,8 @@ public final class NodeServices implements NodeExtension {
   public HostedReplica add(String name, String members) {
     GroupFolder.checkName(name);
     Preconditions.notNull(members, "members");
-    Map<String, Member> given = Member.group(members);
-    Member self = context.settings().self();
+    Map<String, PeerAddress> given = PeerAddress.group(members);
+    PeerAddress self = context.settings().self();
     if (!self.equals(given.get(self.id()))) {
       throw new InvalidArgumentException(
           "the members of group "

@@ -7,8 +7,8 @@ import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Peers;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class BlobReplicator {
   private final Supplier<Voters> voters;
   private final Peers peers;
   private final Supplier<? extends Map<String, String>> unreachable;
-  private final Activity others; // on the other replicas
+  private final RecentUse others; // on the other replicas
 
   /**
    * @param voters returns the current voters
@@ -63,7 +63,7 @@ public final class BlobReplicator {
     this.voters = voters;
     this.peers = peers;
     this.unreachable = unreachable;
-    this.others = new Activity(node.scheduler());
+    this.others = new RecentUse(node.scheduler());
   }
 
   /**

@@ -7,7 +7,7 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -38,7 +38,7 @@ public record NodeBlobs(
     BlobReaders readers,
     DiskReserve reserve,
     ExecutorService threads,
-    Activity activity,
+    RecentUse activity,
     Scheduler scheduler)
     implements AutoCloseable {
 
@@ -62,7 +62,7 @@ public record NodeBlobs(
         new BlobReaders(scheduler),
         reserve,
         threads,
-        new Activity(scheduler),
+        new RecentUse(scheduler),
         scheduler);
   }
 

@@ -5,9 +5,9 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private final Scheduler scheduler;
   private final Deadline deadline;
   private final OpenCalls<ReadIndexSearch> open;
-  private final Demand demand;
+  private final UnansweredCalls unanswered;
   private final CompletableFuture<ReadIndex> result = new CompletableFuture<>();
   private volatile String lastError = "the leader did not answer";
 
@@ -46,12 +46,12 @@ final class ReadIndexSearch extends OpenCalls.Call {
       Scheduler scheduler,
       Deadline deadline,
       OpenCalls<ReadIndexSearch> open,
-      Demand demand) {
+      UnansweredCalls unanswered) {
     this.oracle = oracle;
     this.scheduler = scheduler;
     this.deadline = deadline;
     this.open = open;
-    this.demand = demand;
+    this.unanswered = unanswered;
   }
 
   CompletableFuture<ReadIndex> result() {
@@ -77,10 +77,10 @@ final class ReadIndexSearch extends OpenCalls.Call {
       expire();
       return;
     }
-    newsSeen = scheduler.leaderNews().count();
+    newsSeen = scheduler.leaderSignal().count();
     CompletableFuture<ReadIndex> answer = oracle.ask();
     if (answer == null) {
-      demand.answered();
+      unanswered.answered();
       fail(new NotConfirmedException("this replica is not the leader"));
       return;
     }
@@ -97,7 +97,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
       tryLater(NotConfirmedException.why(error));
       return;
     }
-    demand.answered(); // also if it is too late for this read
+    unanswered.answered(); // also if it is too late for this read
     if (result.complete(index)) {
       open.remove(this);
     }
@@ -106,7 +106,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private void tryLater(String why) {
     lastError = why;
     long pause = Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos());
-    boolean unused = scheduler.leaderNews().await(newsSeen, pause, this::attempt);
+    boolean unused = scheduler.leaderSignal().await(newsSeen, pause, this::attempt);
   }
 
   @Override

@@ -11,9 +11,9 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
@@ -41,7 +41,7 @@ public final class ReadIndexes {
   private final SharedRounds<ReadIndex> leaseQuestions;
   private final OpenCalls<ReadIndexSearch> open;
 
-  private final Demand demand;
+  private final UnansweredCalls unanswered;
   private final Queue<Question> questions = new ConcurrentLinkedQueue<>(); // a few, see Pacing
   private volatile @Nullable Supplier<KvException> stopped;
 
@@ -59,7 +59,7 @@ public final class ReadIndexes {
     this.peers = peers;
     this.scheduler = scheduler;
     this.open = new OpenCalls<>(scheduler);
-    this.demand = new Demand(() -> !open.isEmpty());
+    this.unanswered = new UnansweredCalls(() -> !open.isEmpty());
     // A round of probes that has no majority by then fails.
     this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.lease =
@@ -84,8 +84,8 @@ public final class ReadIndexes {
       return CompletableFuture.completedFuture(leased);
     }
     ReadIndexSearch search =
-        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open, demand);
-    demand.asked();
+        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open, unanswered);
+    unanswered.asked();
     try {
       search.start();
     } catch (Error e) { // the caller's thread reports to nobody
@@ -135,8 +135,8 @@ public final class ReadIndexes {
   }
 
   /** Whether reads get their index. */
-  public Demand demand() {
-    return demand;
+  public UnansweredCalls unanswered() {
+    return unanswered;
   }
 
   /** To be called before leadership is handed over: no lease holds for a while. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * One try to bring a command into the log: here, or through the leader. An attempt reports its end
  * to its submission once: applied, certainly in no log, or perhaps in a log.
  */
-final class Attempt implements ProposalBatcher.Member {
+final class Attempt implements ProposalBatcher.Proposal {
 
   private final Submission owner;
   private final CommandPart command;

@@ -48,10 +48,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts commands that come together into one log entry on the leader.
  *
- * <p>Invariants: (1) a command is in at most one batch at a time; (2) every member is answered once
- * for each time it was taken; (3) a batch of several commands is no longer than the batch limit;
- * (4) a command that the state machine refuses is refused alone; (5) each member of such a batch is
- * exactly one request, so the outcomes of an entry are in the order of its members.
+ * <p>Invariants: (1) a command is in at most one batch at a time; (2) every proposal is answered
+ * once for each time it was taken; (3) a batch of several commands is no longer than the batch
+ * limit; (4) a command that the state machine refuses is refused alone; (5) each proposal of such a
+ * batch is exactly one request, so the outcomes of an entry are in the order of its proposals.
  */
 final class ProposalBatcher {
 
@@ -74,7 +74,7 @@ final class ProposalBatcher {
   /* Set while the thread is in together(). */
   private static final ThreadLocal<@Nullable Gathered> GATHERED = new ThreadLocal<>();
 
-  private record Gathered(ProposalBatcher batcher, List<Member> members) {}
+  private record Gathered(ProposalBatcher batcher, List<Proposal> proposals) {}
 
   private final Function<ProposalGate, CompletableFuture<Reply>> proposer;
   private final Scheduler scheduler;
@@ -82,7 +82,7 @@ final class ProposalBatcher {
   private final Consumer<EntryTimes> observer;
 
   // guarded by this
-  private final ArrayDeque<Member> waiting = new ArrayDeque<>();
+  private final ArrayDeque<Proposal> waiting = new ArrayDeque<>();
   private long waitingBytes;
   private int outstanding;
   private int commandsUnderWay;
@@ -90,7 +90,7 @@ final class ProposalBatcher {
   private long lastProposed;
   private boolean hasAlarm;
   private boolean proposing; // a thread is proposing, and checks again before it leaves
-  private final ArrayDeque<Member> passing = new ArrayDeque<>();
+  private final ArrayDeque<Proposal> passing = new ArrayDeque<>();
   private int pauses;
   private final List<CompletableFuture<@Nullable Void>> quiet = new ArrayList<>();
 
@@ -114,7 +114,7 @@ final class ProposalBatcher {
   }
 
   /** A command. Its methods must not block. */
-  interface Member {
+  interface Proposal {
 
     CommandPart command();
 
@@ -143,41 +143,43 @@ final class ProposalBatcher {
   }
 
   /** Proposes the command now, or with others when enough have come or an earlier entry is done. */
-  void add(Member member) {
+  void add(Proposal proposal) {
     Gathered gathered = GATHERED.get();
     if (gathered != null && gathered.batcher() == this) {
-      gathered.members().add(member);
+      gathered.proposals().add(proposal);
     } else {
-      addAll(List.of(member));
+      addAll(List.of(proposal));
     }
   }
 
   /** Runs code, and adds its commands afterwards, all at once. Else the first would go alone. */
   <T> T together(Supplier<T> adding) {
     Gathered outer = GATHERED.get();
-    List<Member> members = new ArrayList<>();
-    GATHERED.set(new Gathered(this, members));
+    List<Proposal> proposals = new ArrayList<>();
+    GATHERED.set(new Gathered(this, proposals));
     try {
       return adding.get();
     } finally {
       GATHERED.set(outer);
-      addAll(members);
+      addAll(proposals);
     }
   }
 
-  private void addAll(List<Member> members) {
+  private void addAll(List<Proposal> proposals) {
     Predicate<ByteString> now = passes;
-    List<Member> pass =
+    List<Proposal> pass =
         now == null
             ? List.of()
-            : members.stream().filter(member -> now.test(member.command().command())).toList();
+            : proposals.stream()
+                .filter(proposal -> now.test(proposal.command().command()))
+                .toList();
     synchronized (this) {
-      for (Member member : members) {
-        if (pass.contains(member)) {
-          passing.add(member);
+      for (Proposal proposal : proposals) {
+        if (pass.contains(proposal)) {
+          passing.add(proposal);
         } else {
-          waiting.add(member);
-          waitingBytes += sizeOf(member);
+          waiting.add(proposal);
+          waitingBytes += sizeOf(proposal);
         }
       }
     }
@@ -215,14 +217,15 @@ final class ProposalBatcher {
     proposeNext();
   }
 
-  private static int sizeOf(Member member) {
-    return member.command().mostBytes();
+  private static int sizeOf(Proposal proposal) {
+    return proposal.command().mostBytes();
   }
 
   private void proposeNext() {
     synchronized (this) {
       if (proposing) {
-        return; // from inside, or beside: either would lose the order, and nest without a bound
+        return; // a second loop would reorder the commands, and a nested one could overflow the
+        // stack
       }
       proposing = true;
     }
@@ -231,7 +234,7 @@ final class ProposalBatcher {
 
   private void proposeAll() {
     try {
-      List<Member> batch = next();
+      List<Proposal> batch = next();
       while (!batch.isEmpty()) {
         propose(batch);
         batch = next();
@@ -242,9 +245,9 @@ final class ProposalBatcher {
     }
   }
 
-  /* Taken members that fit into one entry; empty when there are none, or they wait for more. */
-  private synchronized List<Member> next() {
-    List<Member> batch = nextThatPasses();
+  /* Taken proposals that fit into one entry; empty when there are none, or they wait for more. */
+  private synchronized List<Proposal> next() {
+    List<Proposal> batch = nextThatPasses();
     if (batch.isEmpty() && pauses == 0) {
       batch = nextOfAll();
     }
@@ -258,18 +261,18 @@ final class ProposalBatcher {
     return batch;
   }
 
-  private List<Member> nextThatPasses() {
+  private List<Proposal> nextThatPasses() {
     while (!passing.isEmpty()) {
-      Member member = passing.remove();
-      if (member.take()) {
-        return List.of(member);
+      Proposal proposal = passing.remove();
+      if (proposal.take()) {
+        return List.of(proposal);
       }
     }
     return List.of();
   }
 
-  private List<Member> nextOfAll() {
-    List<Member> batch = new ArrayList<>();
+  private List<Proposal> nextOfAll() {
+    List<Proposal> batch = new ArrayList<>();
     long bytes = 0;
     boolean ready = isWorthAnEntry();
     while (ready && !waiting.isEmpty() && batch.size() < MAX_COMMANDS) {
@@ -280,11 +283,11 @@ final class ProposalBatcher {
               || !waiting.element().command().canJoin())) {
         break;
       }
-      Member member = waiting.remove();
+      Proposal proposal = waiting.remove();
       waitingBytes -= size;
-      if (member.take()) {
+      if (proposal.take()) {
         bytes += size;
-        batch.add(member);
+        batch.add(proposal);
       }
     }
     return batch;
@@ -328,17 +331,18 @@ final class ProposalBatcher {
     proposeNext();
   }
 
-  private void propose(List<Member> batch) {
+  private void propose(List<Proposal> batch) {
     long began = scheduler.nanos();
-    GatedCommand proposal =
-        new GatedCommand(CommandPart.join(batch.stream().map(Member::command).toList()), scheduler);
+    GatedCommand entry =
+        new GatedCommand(
+            CommandPart.join(batch.stream().map(Proposal::command).toList()), scheduler);
     scheduler.watch(
         proposer
-            .apply(proposal)
+            .apply(entry)
             .handle(
                 (reply, error) -> {
                   try {
-                    answer(batch, proposal, began, reply, error);
+                    answer(batch, entry, began, reply, error);
                   } finally {
                     done(batch.size());
                   }
@@ -365,34 +369,34 @@ final class ProposalBatcher {
   }
 
   private void answer(
-      List<Member> batch,
-      GatedCommand proposal,
+      List<Proposal> batch,
+      GatedCommand entry,
       long began,
       @Nullable Reply reply,
       @Nullable Throwable error) {
     Throwable failure = unwrap(error);
     if (reply != null) {
-      EntryTimes times = proposal.times(batch.get(0).begun());
+      EntryTimes times = entry.times(batch.get(0).begun());
       succeeded(began, times);
       CallThreads.together(() -> answer(batch, reply, times));
       if (times != null) {
         observer.accept(times);
       }
-    } else if (proposal.passed()) {
-      batch.forEach(member -> member.lost(failure));
+    } else if (entry.passed()) {
+      batch.forEach(proposal -> proposal.lost(failure));
     } else if (failure instanceof RaftGroup.CommandRefusedException && batch.size() > 1) {
       // The state machine refuses one of the commands; the others must not fail with it.
       synchronized (this) {
         outstanding += batch.size();
         commandsUnderWay += batch.size();
       }
-      batch.forEach(member -> propose(List.of(member)));
+      batch.forEach(proposal -> propose(List.of(proposal)));
     } else {
-      batch.forEach(member -> member.refused(failure));
+      batch.forEach(proposal -> proposal.refused(failure));
     }
   }
 
-  private static void answer(List<Member> batch, Reply reply, @Nullable EntryTimes times) {
+  private static void answer(List<Proposal> batch, Reply reply, @Nullable EntryTimes times) {
     if (batch.size() == 1) {
       batch.get(0).applied(reply, times);
       return;

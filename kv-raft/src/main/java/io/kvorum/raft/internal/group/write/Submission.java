@@ -11,10 +11,11 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.LeaderNews;
+import io.kvorum.raft.internal.runtime.LeaderSignal;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.store.Platform;
@@ -110,7 +111,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   void start() {
     if (isOrdinary()) {
-      submitter.demand().asked();
+      submitter.unanswered().asked();
     }
     submitter.open().add(this, deadline.remainingNanos());
     attempt();
@@ -216,8 +217,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     boolean unused = news().await(newsSeen, pause, this::attempt);
   }
 
-  private LeaderNews news() {
-    return submitter.scheduler().leaderNews();
+  private LeaderSignal news() {
+    return submitter.scheduler().leaderSignal();
   }
 
   /** Gives up an attempt at a replica that does not lead any more, and begins the next. */
@@ -475,7 +476,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   private void meetDemand() {
     if (isOrdinary()) {
-      submitter.demand().answered();
+      submitter.unanswered().answered();
     }
   }
 

@@ -11,10 +11,13 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.LeaderRoute;
+import io.kvorum.raft.internal.group.turns.HotKeys;
+import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
@@ -47,8 +50,8 @@ public final class Submitter {
 
   private final LeaderRoute route;
   private final Scheduler scheduler;
-  private final InFlight inFlight;
-  private final InFlight delayed;
+  private final WriteAdmission inFlight;
+  private final WriteAdmission delayed;
   private final ReserveGate reserve;
   private final ProposalBatcher groups;
   private final Map<String, Forwarder> forwarders = new ConcurrentHashMap<>(); // by leader
@@ -59,7 +62,7 @@ public final class Submitter {
   private final int maxCommandBytes;
   private final OpenCalls<Submission> open;
 
-  private final Demand demand;
+  private final UnansweredCalls unanswered;
   private final AtomicBoolean awaitsNews = new AtomicBoolean();
 
   private volatile @Nullable Supplier<KvException> stopped;
@@ -83,10 +86,11 @@ public final class Submitter {
     this.scheduler = scheduler;
     this.awaitsUntil = scheduler.nanos();
     this.open = new OpenCalls<>(scheduler);
-    this.demand = new Demand(() -> open.all().stream().anyMatch(Submission::isOrdinary));
+    this.unanswered =
+        new UnansweredCalls(() -> open.all().stream().anyMatch(Submission::isOrdinary));
     this.reserve = reserve;
-    this.inFlight = new InFlight(budget.inFlight);
-    this.delayed = new InFlight(budget.delayed);
+    this.inFlight = new WriteAdmission(budget.inFlight);
+    this.delayed = new WriteAdmission(budget.delayed);
     this.hotKeys = new HotKeys(scheduler);
     this.throttle = new MoveThrottle(scheduler);
     this.groups =
@@ -238,7 +242,7 @@ public final class Submitter {
 
   private Submission start(Submission submission) {
     try {
-      long seen = scheduler.leaderNews().count();
+      long seen = scheduler.leaderSignal().count();
       submission.start();
       awaitNews(seen);
     } catch (Error e) { // the caller's thread reports to nobody
@@ -255,12 +259,12 @@ public final class Submitter {
   /* Only while something is under way. */
   private void awaitNews(long seen) {
     if (!awaitsNews.get() && !awaitsNews.getAndSet(true)) {
-      boolean unused = scheduler.leaderNews().await(seen, POLL_NANOS, this::followLeader);
+      boolean unused = scheduler.leaderSignal().await(seen, POLL_NANOS, this::followLeader);
     }
   }
 
   private void followLeader() {
-    long seen = scheduler.leaderNews().count();
+    long seen = scheduler.leaderSignal().count();
     if (!open.isEmpty()) {
       Optional<String> leader = route.leader();
       open.all().forEach(submission -> submission.follow(leader));
@@ -300,8 +304,8 @@ public final class Submitter {
   }
 
   /** Whether ordinary writes get answers. */
-  public Demand demand() {
-    return demand;
+  public UnansweredCalls unanswered() {
+    return unanswered;
   }
 
   /** The sessions of this node. */

@@ -7,11 +7,11 @@ package io.kvorum.raft.internal.group.write;
  */
 public final class WriteBudget {
 
-  final InFlight.Total inFlight;
-  final InFlight.Total delayed;
+  final WriteAdmission.Total inFlight;
+  final WriteAdmission.Total delayed;
 
   public WriteBudget(int maxRequests, long maxBytes) {
-    this.inFlight = new InFlight.Total(maxRequests, maxBytes);
-    this.delayed = new InFlight.Total(maxRequests, maxBytes);
+    this.inFlight = new WriteAdmission.Total(maxRequests, maxBytes);
+    this.delayed = new WriteAdmission.Total(maxRequests, maxBytes);
   }
 }

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * session. A session with an outcome in doubt is kept alive for as long as the node runs. A
  * session's window is used up when one number, under way or in doubt, has more than a window of
  * later numbers: then the session is retired and another session is opened, at the price of two
- * entries for thousands of writes. So there is no bound on the writes of a node but InFlight, and
+ * entries for thousands of writes. So there is no bound on the writes of a node but WriteAdmission, and
  * an outcome in doubt stays until its session expires or RETIRED later sessions were retired.
  *
  * Times here are this host's; the session expires by the time of the log. Where they disagree, a

@@ -15,6 +15,11 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.node.health.FailureDetector;
+import io.kvorum.raft.internal.node.membership.Leadership;
+import io.kvorum.raft.internal.node.membership.Membership;
+import io.kvorum.raft.internal.node.membership.Removal;
+import io.kvorum.raft.internal.node.membership.Standby;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
@@ -75,7 +80,12 @@ final class MemberSide {
     StoreReader served = ServedStore.of(state);
     this.leadership =
         new Leadership(
-            server, links, readSide.indexes, state.applied(), writeSide.closed, scheduler);
+            server,
+            links,
+            readSide.indexes,
+            state.applied(),
+            writeSide.closed::handOver,
+            scheduler);
     this.membership =
         new Membership(
             server,

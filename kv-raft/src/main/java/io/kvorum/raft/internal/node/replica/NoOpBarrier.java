@@ -8,6 +8,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.member.EligibilityCheck;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.node.membership.Membership;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;

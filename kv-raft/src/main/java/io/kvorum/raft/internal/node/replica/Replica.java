@@ -33,12 +33,17 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.group.turns.HotKeys;
 import io.kvorum.raft.internal.group.watch.Watches;
-import io.kvorum.raft.internal.group.write.HotKeys;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
+import io.kvorum.raft.internal.node.health.DivergenceCheck;
+import io.kvorum.raft.internal.node.health.ReplicaProbe;
+import io.kvorum.raft.internal.node.membership.Leadership;
+import io.kvorum.raft.internal.node.membership.Membership;
+import io.kvorum.raft.internal.node.membership.Removal;
 import io.kvorum.raft.internal.node.resources.Closer;
 import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
@@ -72,7 +77,7 @@ import org.slf4j.LoggerFactory;
  * client and background work built on them. Every group of a node opens and closes here; see {@link
  * io.kvorum.raft.internal.node.resources.GroupProfile} for what sets them apart.
  */
-public final class Replica implements Watchdog.Part {
+public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
@@ -201,7 +206,14 @@ public final class Replica implements Watchdog.Part {
     this.kv = router.client(settings.requestTimeout());
 
     // Background work and health.
-    this.probe = new ReplicaProbe(this, writeSide.submitter, readSide.indexes, writeSide.log);
+    this.probe =
+        new ReplicaProbe(
+            this,
+            state.machine().checkpointer(),
+            state.applied(),
+            writeSide.submitter,
+            readSide.indexes,
+            writeSide.log);
     this.progress =
         new ProgressCheck(
             context.id() + " in " + context.group().cluster(),
@@ -448,6 +460,7 @@ public final class Replica implements Watchdog.Part {
    * Has the log let time pass, or end a transaction of several groups. That is taken whatever else
    * is under way, and may be carried out twice.
    */
+  @Override
   public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
     return writeSide.submitter.urgent(Commands.of(request), deadline);
   }
@@ -512,18 +525,29 @@ public final class Replica implements Watchdog.Part {
     return maintenance;
   }
 
+  @Override
+  public boolean isExpectedToServe() {
+    return state.lifecycle().failure().isEmpty()
+        && !state.lifecycle().isClosing()
+        && hasTakenPart()
+        && !getsData();
+  }
+
   public ReplicaState state() {
     return state;
   }
 
+  @Override
   public RaftGroup server() {
     return server;
   }
 
+  @Override
   public ReadTimestamps readTimestamps() {
     return readSide.readTimestamps;
   }
 
+  @Override
   public Leadership leadership() {
     return memberSide.leadership;
   }
@@ -546,6 +570,7 @@ public final class Replica implements Watchdog.Part {
   }
 
   /** The context in which the replica runs. */
+  @Override
   public NodeContext context() {
     return context;
   }
@@ -592,6 +617,7 @@ public final class Replica implements Watchdog.Part {
     return caughtUp;
   }
 
+  @Override
   public Health health() {
     return health;
   }

@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.node.membership.Leadership;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;

@@ -14,7 +14,7 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.service.Caller;
 import io.kvorum.raft.internal.node.service.Dispatcher;
-import io.kvorum.raft.internal.runtime.LeaderNews;
+import io.kvorum.raft.internal.runtime.LeaderSignal;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -33,7 +33,7 @@ public final class ReplicaEvents implements ReplicaListener {
   private final Runnable discardLog;
   private final Runnable noteHistory;
   private final Observation observation;
-  private final LeaderNews news;
+  private final LeaderSignal news;
 
   private volatile @Nullable Dispatcher service;
   private volatile @Nullable Supplier<Throwable> closeReason;
@@ -54,7 +54,7 @@ public final class ReplicaEvents implements ReplicaListener {
       Runnable discardLog,
       Runnable noteHistory,
       Observation observation,
-      LeaderNews news) {
+      LeaderSignal news) {
     this.store = store;
     this.waiters = waiters;
     this.lifecycle = lifecycle;

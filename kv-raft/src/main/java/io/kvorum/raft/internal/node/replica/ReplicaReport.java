@@ -7,6 +7,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.group.health.Health;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.node.membership.Membership;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.time.Instant;

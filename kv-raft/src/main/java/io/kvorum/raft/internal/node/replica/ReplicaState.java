@@ -83,7 +83,7 @@ public record ReplicaState(
               }
             },
             observation,
-            context.scheduler().leaderNews());
+            context.scheduler().leaderSignal());
     KvStateMachine machine =
         opened.add(
             new KvStateMachine(

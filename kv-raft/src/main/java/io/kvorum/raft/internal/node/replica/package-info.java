@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * One replica of one Raft group: its store and log, submission, reads, watches, maintenance, and
- * its membership in the group. The shared resources are in {@code
- * io.kvorum.raft.internal.node.resources}.
+ * One replica of one Raft group: its store and log, submission, reads, watches and maintenance. The
+ * shared resources are in {@code io.kvorum.raft.internal.node.resources}.
  *
  * <p>Internal: may change in any release.
  */

@@ -102,17 +102,17 @@ public record GroupFolder(String name, Path path) {
   }
 
   /** The members with which the group was made, by name; empty if the node has joined it later. */
-  public Map<String, Member> members() throws IOException {
+  public Map<String, PeerAddress> members() throws IOException {
     String text = Files.readString(path.resolve(FILE));
-    return text.equals(JOIN) ? new LinkedHashMap<>() : Member.group(text);
+    return text.equals(JOIN) ? new LinkedHashMap<>() : PeerAddress.group(text);
   }
 
   /** The members in the log of a replica that has ended joining, by name; else empty. */
-  public Map<String, Member> joinedMembers(GroupSettings ofGroup) throws IOException {
+  public Map<String, PeerAddress> joinedMembers(GroupSettings ofGroup) throws IOException {
     Map<String, String> stored = StoredMembers.read(DataDirectory.log(path, ofGroup));
-    Map<String, Member> members = new LinkedHashMap<>();
+    Map<String, PeerAddress> members = new LinkedHashMap<>();
     if (stored.containsKey(ofGroup.self().id()) && hasTakenPart()) {
-      stored.forEach((id, address) -> members.put(id, Member.of(id, address)));
+      stored.forEach((id, address) -> members.put(id, PeerAddress.of(id, address)));
     }
     return members;
   }

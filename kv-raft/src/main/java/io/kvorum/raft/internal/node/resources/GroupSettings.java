@@ -27,7 +27,7 @@ public record GroupSettings(
     NodeSettings node,
     Path dataDir,
     String cluster,
-    List<Member> members,
+    List<PeerAddress> members,
     List<String> join,
     Bootstrap bootstrap,
     GroupProfile profile,
@@ -40,7 +40,7 @@ public record GroupSettings(
   private static final int MESSAGE_SLACK_BYTES = 1 << 20;
 
   /** This replica. */
-  public Member self() {
+  public PeerAddress self() {
     return node.self();
   }
 
@@ -145,7 +145,7 @@ public record GroupSettings(
    * @param toJoin addresses of nodes of which some have the group; empty: it is a member already
    */
   public GroupSettings ofGroup(
-      String name, Path directory, Collection<Member> itsMembers, List<String> toJoin) {
+      String name, Path directory, Collection<PeerAddress> itsMembers, List<String> toJoin) {
     return new GroupSettings(
         node,
         directory,
@@ -158,7 +158,7 @@ public record GroupSettings(
   }
 
   /** The same with all members of the group that is joined. */
-  public GroupSettings withMembers(Collection<Member> all) {
+  public GroupSettings withMembers(Collection<PeerAddress> all) {
     return new GroupSettings(
         node, dataDir, cluster, List.copyOf(all), join, bootstrap, profile, founders);
   }
@@ -176,7 +176,7 @@ public record GroupSettings(
 
   /** The same under another id, before the members are known. */
   public GroupSettings withId(String id) {
-    return withOnlyMember(Member.of(id, self().address()));
+    return withOnlyMember(PeerAddress.of(id, self().address()));
   }
 
   /** The same with another port for the only member. */
@@ -184,7 +184,7 @@ public record GroupSettings(
     return withOnlyMember(self().withPort(port));
   }
 
-  private GroupSettings withOnlyMember(Member self) {
+  private GroupSettings withOnlyMember(PeerAddress self) {
     return new GroupSettings(
         node.withSelf(self), dataDir, cluster, List.of(self), join, bootstrap, profile, founders);
   }

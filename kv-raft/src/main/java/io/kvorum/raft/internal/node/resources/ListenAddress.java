@@ -19,7 +19,7 @@ public final class ListenAddress {
    * @return its port, chosen freely if the member's is 0
    * @throws AddressInUseException if it cannot be bound
    */
-  public static int probe(Member member) {
+  public static int probe(PeerAddress member) {
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getByName(member.host()), member.port()));
@@ -36,7 +36,7 @@ public final class ListenAddress {
             && String.valueOf(failure.getMessage()).startsWith("Failed to bind"));
   }
 
-  public static AddressInUseException taken(Member member, Throwable cause) {
+  public static AddressInUseException taken(PeerAddress member, Throwable cause) {
     return new AddressInUseException(
         "replica "
             + member.id()

@@ -6,7 +6,7 @@ import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.client.group.WriteLimits;
-import io.kvorum.raft.internal.group.write.LeaderRoute;
+import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param route stands around the node's ways into the log, to put faults into it
  */
 public record NodeSettings(
-    Member self,
+    PeerAddress self,
     StoreOptions storeOptions,
     Duration requestTimeout,
     Duration electionMin,
@@ -89,8 +89,8 @@ public record NodeSettings(
   private static final Duration MIN_LINK_TIMEOUT = Duration.ofSeconds(30);
 
   /** This replica with the address that it listens on. */
-  public Member bound() {
-    Member bind = startup.bind();
+  public PeerAddress bound() {
+    PeerAddress bind = startup.bind();
     return bind == null ? self : bind;
   }
 
@@ -119,7 +119,7 @@ public record NodeSettings(
   }
 
   /** The same with another id or port. */
-  NodeSettings withSelf(Member other) {
+  NodeSettings withSelf(PeerAddress other) {
     return new NodeSettings(
         other,
         storeOptions,

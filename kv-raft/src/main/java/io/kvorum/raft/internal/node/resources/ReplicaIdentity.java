@@ -116,7 +116,7 @@ public final class ReplicaIdentity implements AdmissionState {
     Path file = directory.resolve(FILE);
     String replica = settings.self().id();
     Set<String> members =
-        settings.members().stream().map(Member::id).collect(Collectors.toUnmodifiableSet());
+        settings.members().stream().map(PeerAddress::id).collect(Collectors.toUnmodifiableSet());
     Path log = DataDirectory.log(directory, settings);
     Set<String> stored = StoredMembers.read(log).keySet();
     Properties properties = new Properties();

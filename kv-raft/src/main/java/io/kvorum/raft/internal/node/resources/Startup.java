@@ -13,4 +13,4 @@ import org.jspecify.annotations.Nullable;
  *     {@code DefaultId}; otherwise null
  */
 public record Startup(
-    @Nullable Member bind, Duration timeout, @Nullable String hostId, Founding founding) {}
+    @Nullable PeerAddress bind, Duration timeout, @Nullable String hostId, Founding founding) {}

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.node.startup;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -76,7 +76,7 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException if the address is not known when the time has passed
    */
-  public static InetAddress addressOf(Member member, Duration maxWait, Scheduler scheduler) {
+  public static InetAddress addressOf(PeerAddress member, Duration maxWait, Scheduler scheduler) {
     return await(
         "host \"" + member.host() + "\" of peer " + member.id(),
         maxWait,
@@ -85,11 +85,11 @@ public final class MemberNames {
   }
 
   /** Warns if a replica is to listen under a name of its host that leads to loopback there. */
-  public static void warnOfLoopback(Member bound, InetAddress address) {
+  public static void warnOfLoopback(PeerAddress bound, InetAddress address) {
     loopbackByName(bound, address).ifPresent(why -> LOG.warn("{}: {}", bound.id(), why));
   }
 
-  static Optional<String> loopbackByName(Member bound, InetAddress address) {
+  static Optional<String> loopbackByName(PeerAddress bound, InetAddress address) {
     return !isDnsName(bound) || !address.isLoopbackAddress()
         ? Optional.empty()
         : Optional.of(
@@ -148,12 +148,12 @@ public final class MemberNames {
   }
 
   /** Whether a host is reached by a DNS record, which may outlive the host's address. */
-  static boolean isDnsName(Member member) {
+  static boolean isDnsName(PeerAddress member) {
     return !member.host().toLowerCase(Locale.ROOT).matches("(.*\\.)?localhost\\.?|[0-9.]+|.*:.*");
   }
 
   static void check(
-      String self, List<Member> members, Names names, Deadline fresh, Scheduler scheduler) {
+      String self, List<PeerAddress> members, Names names, Deadline fresh, Scheduler scheduler) {
     for (int tries = 0; ; tries++) {
       Clash clash = findClash(self, members, names, scheduler);
       if (clash == null) {
@@ -171,7 +171,7 @@ public final class MemberNames {
     }
   }
 
-  private record Clash(Member one, Member other, InetAddress address) {
+  private record Clash(PeerAddress one, PeerAddress other, InetAddress address) {
     @Override
     public String toString() {
       return "peers "
@@ -190,20 +190,21 @@ public final class MemberNames {
   }
 
   private static @Nullable Clash findClash(
-      String self, List<Member> members, Names names, Scheduler scheduler) {
+      String self, List<PeerAddress> members, Names names, Scheduler scheduler) {
     if (members.size() == 1) {
       return null; // no other member looks it up
     }
     List<CompletableFuture<InetAddress[]>> found = new ArrayList<>();
-    for (Member member : members) {
+    for (PeerAddress member : members) {
       found.add(lookUp(self, member, names, scheduler));
     }
     long deadline = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
-    Map<InetSocketAddress, Member> owners = new HashMap<>();
+    Map<InetSocketAddress, PeerAddress> owners = new HashMap<>();
     for (int i = 0; i < members.size(); i++) {
-      Member member = members.get(i);
+      PeerAddress member = members.get(i);
       for (InetAddress address : await(found.get(i), deadline, scheduler)) {
-        Member owner = owners.putIfAbsent(new InetSocketAddress(address, member.port()), member);
+        PeerAddress owner =
+            owners.putIfAbsent(new InetSocketAddress(address, member.port()), member);
         if (owner != null && !owner.equals(member)) {
           return new Clash(owner, member, address);
         }
@@ -213,7 +214,7 @@ public final class MemberNames {
   }
 
   private static CompletableFuture<InetAddress[]> lookUp(
-      String self, Member member, Names names, Scheduler scheduler) {
+      String self, PeerAddress member, Names names, Scheduler scheduler) {
     CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
     scheduler.start(
         "kvorum-" + self + "-names",

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
@@ -28,7 +28,7 @@ public record Seeds(Set<String> addresses, boolean isOpen) {
     Set<String> addresses = new LinkedHashSet<>();
     boolean isOpen = false;
     for (String address : settings.join()) {
-      Member seed = Member.of("seed", address);
+      PeerAddress seed = PeerAddress.of("seed", address);
       List<InetAddress> found = lookUp(seed.host(), names);
       boolean isName = NetUtil.createByteArrayFromIpAddressString(seed.host()) == null;
       isOpen |= isName && (found.size() > 1 || settings.join().size() == 1);
@@ -43,7 +43,7 @@ public record Seeds(Set<String> addresses, boolean isOpen) {
               settings.node().transport().tls() == null
                   ? one.getHostAddress()
                   : one.getCanonicalHostName();
-          addresses.add(new Member(seed.id(), host, seed.port()).address());
+          addresses.add(new PeerAddress(seed.id(), host, seed.port()).address());
         }
       } else {
         addresses.add(isOwn ? settings.self().address() : address);

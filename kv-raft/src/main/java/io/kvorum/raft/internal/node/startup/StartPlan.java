@@ -6,7 +6,7 @@ import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.raft.internal.node.resources.Bootstrap;
 import io.kvorum.raft.internal.node.resources.DataDirectory;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -118,8 +118,8 @@ public record StartPlan(GroupSettings settings, boolean grows) {
   }
 
   private static GroupSettings withMembers(GroupSettings settings, Map<String, String> addresses) {
-    Map<String, Member> members = new LinkedHashMap<>();
-    addresses.forEach((id, address) -> members.put(id, Member.of(id, address)));
+    Map<String, PeerAddress> members = new LinkedHashMap<>();
+    addresses.forEach((id, address) -> members.put(id, PeerAddress.of(id, address)));
     members.put(settings.self().id(), settings.self());
     return settings.withMembers(members.values());
   }

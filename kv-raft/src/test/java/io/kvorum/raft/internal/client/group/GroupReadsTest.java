@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ final class GroupReadsTest {
               null,
               (keys, options, until) -> round,
               readers::add,
-              new Lifecycle("n1", new Activity(scheduler)));
+              new Lifecycle("n1", new RecentUse(scheduler)));
       Deadline deadline = scheduler.deadline(Duration.ofSeconds(1));
       var cached = reads.getAsync(CACHED, ReadOptions.linearizable(), deadline);
       var earlier = reads.getAsync(EARLIER, ReadOptions.linearizable(), deadline);

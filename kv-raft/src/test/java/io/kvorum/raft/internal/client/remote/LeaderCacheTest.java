@@ -11,9 +11,9 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.time.Duration;
@@ -126,7 +126,7 @@ final class LeaderCacheTest {
                         ? new CompletableFuture<>()
                         : CompletableFuture.completedFuture(result)),
             scheduler,
-            new Lifecycle("c", new Activity(scheduler)),
+            new Lifecycle("c", new RecentUse(scheduler)),
             Optional::empty);
     var read =
         members.read(

@@ -6,8 +6,8 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.Peers;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class ThreeMembers {
         new LeaderCache(new UUID(0, 0), links, () -> Set.copyOf(NAMES), null, scheduler),
         links,
         scheduler,
-        new Lifecycle("n4", new Activity(Scheduler.SYSTEM)),
+        new Lifecycle("n4", new RecentUse(Scheduler.SYSTEM)),
         Optional::empty);
   }
 

@@ -12,8 +12,8 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Routers;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.txn.GroupBackend.Snapshot;
-import io.kvorum.raft.internal.group.write.KeyWaitQueue;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ final class CallTurnsTest {
     assertThat(turns.keyAfter(bytes("event2"), second)).isEqualTo(bytes("offset"));
     assertThat(turns.keyAfter(bytes("a stream"), second)).isEqualTo(bytes("a stream"));
 
-    KeyWaitQueue.Place misled = join(bytes("event2"));
+    KeyWaitQueue.Waiter misled = join(bytes("event2"));
     assertThat(turns.contendedKey(second)).isEqualTo(bytes("offset"));
     misled.leave();
   }
@@ -80,7 +80,7 @@ final class CallTurnsTest {
     turns.bodyReturned(run);
     assertThat(turns.keyAfter(event, run)).isEqualTo(bytes("offset"));
 
-    KeyWaitQueue.Place other = join(event);
+    KeyWaitQueue.Waiter other = join(event);
     assertThat(turns.keyAfter(event, run)).as("others wait for it").isEqualTo(event);
     other.leave();
 
@@ -92,7 +92,7 @@ final class CallTurnsTest {
   @Test
   void aCallThatWaitsForItsTurnKeepsNoValueOfItsRun() {
     byte[] key = bytes("hot");
-    List<KeyWaitQueue.Place> ahead = Stream.generate(() -> join(key)).limit(60).toList();
+    List<KeyWaitQueue.Waiter> ahead = Stream.generate(() -> join(key)).limit(60).toList();
     List<WeakReference<byte[]>> values = new CopyOnWriteArrayList<>();
     CompletableFuture<Long> call =
         node.kv()
@@ -113,7 +113,7 @@ final class CallTurnsTest {
             });
     assertThat(values).as("runs").hasSize(1);
 
-    ahead.forEach(KeyWaitQueue.Place::leave);
+    ahead.forEach(KeyWaitQueue.Waiter::leave);
     assertThat(call.join()).isEqualTo(1);
     assertThat(node.kv().get(bytes("event"))).hasSize(100_000);
   }
@@ -136,8 +136,8 @@ final class CallTurnsTest {
     TurnWrites pending = TurnWrites.NONE.and(before.snapshotTs(), List.of(before.request()));
     turns.bodyReturned(last);
     // One caller holds a turn while both queue for the next.
-    KeyWaitQueue.Place holder = turns.key() == null ? join(key) : null;
-    KeyWaitQueue.Place place = join(key);
+    KeyWaitQueue.Waiter holder = turns.key() == null ? join(key) : null;
+    KeyWaitQueue.Waiter place = join(key);
     CompletableFuture<Void> submitted = place.reached().thenRun(() -> place.leave(DONE, pending));
     CompletableFuture<?> start = turns.await(key, last);
     if (holder != null) {
@@ -156,7 +156,7 @@ final class CallTurnsTest {
     return run;
   }
 
-  private KeyWaitQueue.Place join(byte[] key) {
+  private KeyWaitQueue.Waiter join(byte[] key) {
     long since = router.scheduler().nanos() - TimeUnit.MINUTES.toNanos(10); // before any call
     return router.group().writes().turns().join(key, since, any -> true, TimeUnit.HOURS.toNanos(1));
   }

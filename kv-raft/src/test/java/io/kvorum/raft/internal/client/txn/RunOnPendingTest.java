@@ -13,7 +13,7 @@ import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.group.write.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TurnWrites;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;

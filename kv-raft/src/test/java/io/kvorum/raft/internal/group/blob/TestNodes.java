@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.group.blob;
 import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ final class TestNodes implements AutoCloseable {
               new BlobReaders(Scheduler.SYSTEM),
               new DiskReserve(id, 0, () -> 1, Scheduler.SYSTEM),
               new ForkJoinPool(1),
-              new Activity(Scheduler.SYSTEM),
+              new RecentUse(Scheduler.SYSTEM),
               Scheduler.SYSTEM));
     }
   }

@@ -56,7 +56,7 @@ class FormerLeaderTest {
   private void hearOf(Optional<String> next) {
     assertThat(index).isNotDone();
     leader = next;
-    scheduler.leaderNews().announce();
+    scheduler.leaderSignal().announce();
     reads.followLeader();
     clock.advance(Duration.ZERO);
   }

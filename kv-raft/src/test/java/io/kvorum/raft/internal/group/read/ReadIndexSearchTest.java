@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
-import io.kvorum.raft.internal.runtime.Demand;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +75,7 @@ class ReadIndexSearchTest {
               scheduler,
               scheduler.deadline(Duration.ofSeconds(10)),
               open,
-              new Demand(() -> false));
+              new UnansweredCalls(() -> false));
       search.start();
 
       clock.advance(Duration.ofMillis(9_999));

@@ -17,6 +17,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -213,7 +214,7 @@ final class ForwarderTest {
     puts(1);
     CompletableFuture<Reply> waiting = puts(2).get(1);
     leader = "n3";
-    submitter.scheduler().leaderNews().announce();
+    submitter.scheduler().leaderSignal().announce();
     clock.advance(ALARM.plusNanos(1));
     assertThat(sent).extracting(Sent::peer).containsExactly("n2", "n2", "n3", "n3", "n3");
     last().answer().complete(refused(Refusal.OVERLOADED));

@@ -339,12 +339,12 @@ class ProposalBatcherTest {
   }
 
   @Test
-  void aMemberThatThrowsHoldsUpNobodyAfterIt() {
+  void aProposalThatThrowsHoldsUpNobodyAfterIt() {
     groups.add(
         new Caller(1) {
           @Override
           public void applied(Reply reply, @Nullable EntryTimes entry) {
-            throw new IllegalStateException("of the member");
+            throw new IllegalStateException("of the proposal");
           }
         });
     apply(0);
@@ -382,7 +382,7 @@ class ProposalBatcherTest {
     return new RaftGroup.CommandRefusedException(new IllegalArgumentException("bad"));
   }
 
-  private static class Caller implements ProposalBatcher.Member {
+  private static class Caller implements ProposalBatcher.Proposal {
 
     final List<String> answers = new ArrayList<>();
     final CommandPart command;

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.ScriptedNetwork;
+import io.kvorum.raft.internal.node.membership.Leadership;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.memory.InMemoryMvccStore;
@@ -106,7 +107,8 @@ class HandOverBeforeCloseTest {
         links,
         new ReadIndexes(server, links, scheduler, asker -> OptionalLong.empty()),
         applied,
-        new ClosedTimestamps(server, state, (request, deadline) -> new CompletableFuture<>()),
+        new ClosedTimestamps(server, state, (request, deadline) -> new CompletableFuture<>())
+            ::handOver,
         scheduler);
   }
 

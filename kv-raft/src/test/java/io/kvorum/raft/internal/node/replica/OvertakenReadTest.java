@@ -14,8 +14,8 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.io.ByteArrayInputStream;
@@ -34,7 +34,7 @@ final class OvertakenReadTest {
 
   @Test
   void aCheckpointEndsTheCursorsOfCallsAsUnavailableAndThoseOfUsersAsClosed() throws IOException {
-    Lifecycle serving = new Lifecycle("n1", new Activity(Ticker.SYSTEM));
+    Lifecycle serving = new Lifecycle("n1", new RecentUse(Ticker.SYSTEM));
     try (InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults())) {
       StoreReader ofCalls = new ServedStore(store, serving, true);
       MvccCursor keys = ofCalls.openCursor(KeyRange.all(), MvccStore.LATEST, false);

@@ -10,9 +10,9 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaEventsTest {
 
   private final Scheduler scheduler = new ManualClock().scheduler();
-  private final Activity activity = new Activity(scheduler);
+  private final RecentUse activity = new RecentUse(scheduler);
   private final ReplicaEvents events =
       new ReplicaEvents(
           InMemoryMvccStore.create(StoreOptions.defaults()),
@@ -31,7 +31,7 @@ class ReplicaEventsTest {
           () -> {},
           () -> {},
           new Observation("n1", scheduler),
-          scheduler.leaderNews());
+          scheduler.leaderSignal());
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {

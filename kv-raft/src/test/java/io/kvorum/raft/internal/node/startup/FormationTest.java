@@ -12,7 +12,7 @@ import io.kvorum.raft.BuiltSettings;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.ReservedPort;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -215,7 +215,7 @@ class FormationTest {
     }
     KvNode.Builder builder =
         KvNode.builder().dataDir(folder).seeds("many.test:7101").bind("127.0.0.1:7102");
-    Member self = BuiltSettings.of(builder).self();
+    PeerAddress self = BuiltSettings.of(builder).self();
     assertThat(self.id()).isEqualTo(host.replaceFirst("\\..*", ""));
     assertThat(self.address()).startsWith(host).endsWith(":7101");
     assertThatThrownBy(() -> BuiltSettings.of(builder.seeds("many.test:1,many.test:2")))

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.node.resources.Member;
+import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -35,7 +35,7 @@ class MemberNamesTest {
     AtomicInteger lookups = new AtomicInteger();
     MemberNames.check(
         "n1",
-        List.copyOf(Member.group("n1=a:7201,n2=b:7201").values()),
+        List.copyOf(PeerAddress.group("n1=a:7201,n2=b:7201").values()),
         host -> {
           boolean hasChanged = host.equals("b") && lookups.incrementAndGet() > 1;
           byte[] address = {10, 0, 0, (byte) (hasChanged ? 2 : 1)};
@@ -61,7 +61,7 @@ class MemberNamesTest {
   @Test
   void aHostNameThatLeadsToLoopbackIsTold() throws UnknownHostException {
     InetAddress ofDebian = InetAddress.getByAddress(new byte[] {127, 0, 1, 1});
-    Member named = Member.of("n1", "kv-1:7101");
+    PeerAddress named = PeerAddress.of("n1", "kv-1:7101");
 
     assertThat(MemberNames.loopbackByName(named, ofDebian).orElseThrow())
         .contains("kv-1 resolves to 127.0.1.1", "bind to 0.0.0.0:7101");
@@ -69,7 +69,7 @@ class MemberNamesTest {
             MemberNames.loopbackByName(named, InetAddress.getByAddress(new byte[] {10, 0, 0, 1})))
         .isEmpty();
     for (String meant : List.of("localhost:7101", "127.0.1.1:7101")) {
-      assertThat(MemberNames.loopbackByName(Member.of("n1", meant), ofDebian)).isEmpty();
+      assertThat(MemberNames.loopbackByName(PeerAddress.of("n1", meant), ofDebian)).isEmpty();
     }
   }
 
@@ -83,7 +83,7 @@ class MemberNamesTest {
             "c", new byte[] {10, 0, 0, 2});
     MemberNames.check(
         "n1",
-        List.copyOf(Member.group(group).values()),
+        List.copyOf(PeerAddress.group(group).values()),
         host -> {
           byte[] address = known.get(host);
           if (address == null) {

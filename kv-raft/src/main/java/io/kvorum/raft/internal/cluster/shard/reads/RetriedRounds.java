@@ -7,7 +7,7 @@ import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.LeaderNews;
+import io.kvorum.raft.internal.runtime.LeaderSignal;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +46,7 @@ final class RetriedRounds<T> {
   }
 
   private void attempt(int retries) {
-    LeaderNews news = scheduler.leaderNews();
+    LeaderSignal news = scheduler.leaderSignal();
     long seen = news.count();
     CompletableFuture<Void> unused =
         scheduler

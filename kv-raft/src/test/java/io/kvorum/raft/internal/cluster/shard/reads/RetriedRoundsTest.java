@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.group.read.SharedRounds;
-import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ class RetriedRoundsTest {
     CompletableFuture<Long> call =
         RetriedRounds.ask(
             rounds,
-            new Lifecycle("n1", new Activity(scheduler)),
+            new Lifecycle("n1", new RecentUse(scheduler)),
             scheduler,
             scheduler.deadline(Duration.ofSeconds(5)));
     assertThat(call).isNotDone();
