@@ -12,6 +12,8 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,12 +41,15 @@ public final class DirectoryLock implements AutoCloseable {
   private final Path key;
   private final @Nullable FileLock guard; // held here: the JVM forgets an unreferenced lock
   private final RandomAccessFile file;
+  private final @Nullable Object identity; // of the file; null on Windows, which keeps it in place
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  private DirectoryLock(Path key, @Nullable FileLock guard, RandomAccessFile file) {
+  private DirectoryLock(Path key, @Nullable FileLock guard, RandomAccessFile file)
+      throws IOException {
     this.key = key;
     this.guard = guard;
     this.file = file;
+    this.identity = identityIn(key);
   }
 
   /**
@@ -114,6 +119,16 @@ public final class DirectoryLock implements AutoCloseable {
             + " is open already, in this process or another one; close it there, or use another"
             + " directory",
         null);
+  }
+
+  /** Whether the lock still holds at this path: its file was neither deleted nor replaced. */
+  public boolean isInPlace(Path directory) throws IOException {
+    return Files.exists(directory.resolve("LOCK"))
+        && Objects.equals(identity, identityIn(directory));
+  }
+
+  private static @Nullable Object identityIn(Path directory) throws IOException {
+    return Files.readAttributes(directory.resolve("LOCK"), BasicFileAttributes.class).fileKey();
   }
 
   /** Deletes the lock file. On Windows that ends the lock first, and fails if another takes it. */

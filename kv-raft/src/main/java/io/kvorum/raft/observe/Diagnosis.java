@@ -12,8 +12,9 @@ import java.util.Map;
  * @param problems the most urgent first; none if all is well. Each is a few sentences that end with
  *     the next step. They may name keys and locks, with control characters escaped
  * @param facts texts by name: {@code backup_keeper}, {@code backup_age} and {@code
- *     backup_full_age}, and {@code backup_oldest} once the keeper has listed its folder; none if no
- *     node keeps backups
+ *     backup_full_age}, which may be {@code unknown}; and the times {@code backup_oldest}, {@code
+ *     backup_newest} and {@code backup_full}, where they are known. There are none if all nodes
+ *     have answered, and none of them keeps backups
  */
 public record Diagnosis(List<String> problems, Map<String, String> facts) {
 

@@ -23,6 +23,7 @@ import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -241,7 +242,7 @@ public final class BackupKeeper extends ClusterBackup {
       held.check();
       return true;
     } catch (StoreLockedException e) {
-      resign("another node has taken over");
+      resign("it has lost the lock of the folder");
       return false;
     }
   }
@@ -269,6 +270,8 @@ public final class BackupKeeper extends ClusterBackup {
         readOldestIfDue();
         pruneIfDue();
       }
+    } else if (!BackupStorage.isBucket(folder) && readRuns(isOfAll).isEmpty()) {
+      listNanos = scheduler.nanos();
     }
     problem = null;
   }
@@ -320,8 +323,7 @@ public final class BackupKeeper extends ClusterBackup {
     Instant now = scheduler.now();
     BackupSource source = first.source();
     Commit applied = source.applied();
-    List<LogRun> runs =
-        LogRun.file(isOfAll ? RestorePoint.ofFirst(folder) : folder).read(LogRun::decode);
+    List<LogRun> runs = readRuns(isOfAll);
     if (runs.isEmpty()) {
       return;
     }
@@ -343,6 +345,18 @@ public final class BackupKeeper extends ClusterBackup {
       seenMoment = kept;
     }
     problem = null;
+  }
+
+  /* A folder that is away may come back, but an empty one restores nothing. */
+  private List<LogRun> readRuns(boolean isOfAll) throws IOException {
+    List<LogRun> runs =
+        LogRun.file(isOfAll ? RestorePoint.ofFirst(folder) : folder).read(LogRun::decode);
+    if (runs.isEmpty() && first.knowsAge() && Files.isDirectory(folder)) {
+      first.lost();
+      first.setOldest(0);
+      seenMoment = 0;
+    }
+    return runs;
   }
 
   /* Only for the diagnosis, so a failure is no problem of the backups. */
@@ -417,6 +431,7 @@ public final class BackupKeeper extends ClusterBackup {
     } finally {
       lock = null;
       pruningProblem = null;
+      first.setOldest(0);
       candidateNanos = scheduler.nanos() + SITTING_OUT_NANOS;
     }
   }

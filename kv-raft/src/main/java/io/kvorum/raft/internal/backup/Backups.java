@@ -186,6 +186,14 @@ public final class Backups implements Archivable, AutoCloseable {
     oldestTs = ts;
   }
 
+  /** Notes that the folder holds no backup. The {@link #age} goes on rising. */
+  synchronized void lost() {
+    if (restorable != null) {
+      firstKept = restorable;
+      restorable = null;
+    }
+  }
+
   /** Whether {@link #age} stems from the folder, and not from a start or an earlier run. */
   public boolean knowsAge() {
     return restorable != null;

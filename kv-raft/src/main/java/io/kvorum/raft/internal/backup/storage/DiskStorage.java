@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup.storage;
 
+import io.kvorum.api.StoreLockedException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.store.DirectoryLock;
@@ -29,7 +30,20 @@ public final class DiskStorage implements BackupStorage {
 
   @Override
   public Lock lock(Path directory) throws IOException {
-    return DirectoryLock.take(directory)::close;
+    DirectoryLock taken = DirectoryLock.take(directory);
+    return new Lock() {
+      @Override
+      public void check() throws IOException {
+        if (!taken.isInPlace(directory)) {
+          throw new StoreLockedException(directory + " was deleted or replaced", null);
+        }
+      }
+
+      @Override
+      public void close() throws IOException {
+        taken.close();
+      }
+    };
   }
 
   @Override

@@ -8,13 +8,15 @@ import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The continuous backups of a cluster, from the reports of its nodes.
@@ -39,14 +41,25 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
     return report.build();
   }
 
-  /** See {@link io.kvorum.raft.observe.Diagnosis#facts}. */
-  Map<String, String> facts() {
+  /**
+   * See {@link io.kvorum.raft.observe.Diagnosis#facts}.
+   *
+   * @param haveAllReported if not, the keeper may be among the missing nodes
+   */
+  Map<String, String> facts(boolean haveAllReported, Instant now) {
     Map<String, String> facts = new LinkedHashMap<>();
+    List<String> keepers = select(FindingsProto.Backups::getKeeps);
+    if (!keepers.isEmpty()) {
+      facts.put("backup_keeper", String.join(" ", keepers));
+    } else if (!haveAllReported || !nodes.isEmpty()) {
+      facts.put("backup_keeper", haveAllReported ? "none" : "unknown");
+    }
     if (!nodes.isEmpty()) {
-      List<String> keepers = select(FindingsProto.Backups::getKeeps);
-      facts.put("backup_keeper", keepers.isEmpty() ? "none" : String.join(" ", keepers));
-      facts.put("backup_age", Amounts.time(age()));
-      facts.put("backup_full_age", fullAge().orElse("unknown"));
+      facts.put("backup_age", age().map(Amounts::time).orElse("unknown"));
+      facts.put("backup_full_age", fullAge().map(Amounts::time).orElse("unknown"));
+      Instant millis = now.truncatedTo(ChronoUnit.MILLIS);
+      age().ifPresent(age -> facts.put("backup_newest", millis.minus(age).toString()));
+      fullAge().ifPresent(age -> facts.put("backup_full", millis.minus(age).toString()));
       nodes.values().stream()
           .mapToLong(FindingsProto.Backups::getOldestTs)
           .filter(ts -> ts != 0)
@@ -68,42 +81,43 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
               .getProblem();
       return Optional.of(
           Topic.BACKUPS.finding(
-              "Backups fail on %s: %s. The newest state that can be restored is %s old%s. Check the"
-                  + " folder or bucket, its space and its access rights; the nodes retry by"
-                  + " themselves.",
-              String.join(", ", failing),
-              reason,
-              Amounts.time(age()),
-              fullAge().map(age -> ", the newest full backup " + age).orElse("")));
+              "Backups fail on %s: %s. %s. Check the folder or bucket, its space and its access"
+                  + " rights; the nodes retry by themselves.",
+              String.join(", ", failing), reason, restorable()));
     }
-    return nodes.isEmpty() || age().compareTo(OLD) < 0
-        ? Optional.empty()
-        : Optional.of(
-            Topic.BACKUPS.finding(
-                "Backups are behind: the newest state that can be restored is %s old. Read the log"
-                    + " of the keeper; only a ready node becomes one.",
-                Amounts.time(age())));
+    // Without a backup, each node counts from its start.
+    return age()
+        .or(() -> ages(node -> true).max(Comparator.naturalOrder()))
+        .filter(age -> age.compareTo(OLD) >= 0)
+        .map(
+            age ->
+                Topic.BACKUPS.finding(
+                    "Backups are behind. %s. Read the log of the keeper; only a ready node becomes"
+                        + " one.",
+                    restorable()));
   }
 
-  private Optional<String> fullAge() {
+  private String restorable() {
+    String full = fullAge().map(age -> ", the newest full backup " + Amounts.time(age)).orElse("");
+    return age()
+        .map(age -> "The newest state that can be restored is " + Amounts.time(age) + " old" + full)
+        .orElse("No backup has been written, or no node can read one");
+  }
+
+  private Optional<Duration> fullAge() {
     return nodes.values().stream()
-        .filter(FindingsProto.Backups::hasFullAgeMillis)
+        .filter(node -> node.getKnowsAge() && node.hasFullAgeMillis())
         .map(node -> Duration.ofMillis(node.getFullAgeMillis()))
-        .min(Comparator.naturalOrder())
-        .map(Amounts::time);
+        .min(Comparator.naturalOrder());
   }
 
-  /* A node on a new disk counts from its start until it has read the folder. */
-  private Duration age() {
-    LongSummaryStatistics known = ages(FindingsProto.Backups::getKnowsAge);
-    return Duration.ofMillis(known.getCount() > 0 ? known.getMin() : ages(node -> true).getMax());
+  /** Of the newest state that a node has seen in the folder. */
+  private Optional<Duration> age() {
+    return ages(FindingsProto.Backups::getKnowsAge).min(Comparator.naturalOrder());
   }
 
-  private LongSummaryStatistics ages(Predicate<FindingsProto.Backups> test) {
-    return nodes.values().stream()
-        .filter(test)
-        .mapToLong(FindingsProto.Backups::getAgeMillis)
-        .summaryStatistics();
+  private Stream<Duration> ages(Predicate<FindingsProto.Backups> test) {
+    return nodes.values().stream().filter(test).map(node -> Duration.ofMillis(node.getAgeMillis()));
   }
 
   private List<String> select(Predicate<FindingsProto.Backups> test) {

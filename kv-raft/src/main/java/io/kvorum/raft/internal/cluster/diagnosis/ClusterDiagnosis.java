@@ -85,7 +85,7 @@ public final class ClusterDiagnosis {
         .lifecycle()
         .failure()
         .map(why -> ViewFindings.stopped(self(), Layout.FIRST, DiskError.reason(why)))
-        .map(stopped -> new Report(List.of(stopped), Map.of()))
+        .map(stopped -> new Report(List.of(stopped), Map.of("backup_keeper", "unknown")))
         .orElseGet(run::get);
   }
 
@@ -123,7 +123,9 @@ public final class ClusterDiagnosis {
           }
         });
     backups.problem().ifPresent(found::add);
-    return new Report(ranked(found), backups.facts());
+    boolean haveAllReported = reports.keySet().containsAll(view.nodes().keySet());
+    return new Report(
+        ranked(found), backups.facts(haveAllReported, first.context().scheduler().now()));
   }
 
   private Map<String, CompletableFuture<Response<PeerAnswer.Result>>> askOthers(ClusterView view) {
@@ -158,7 +160,9 @@ public final class ClusterDiagnosis {
       topic.stream().limit(MAX_OF_TOPIC).forEach(shown::add);
       if (topic.size() > MAX_OF_TOPIC) {
         String rest =
-            "Not shown: " + (topic.size() - MAX_OF_TOPIC) + " more of this kind. Fix these first.";
+            "Not shown: at least "
+                + (topic.size() - MAX_OF_TOPIC)
+                + " more of this kind. Fix these first.";
         shown.add(topic.get(0).toBuilder().setText(rest).build());
       }
     }

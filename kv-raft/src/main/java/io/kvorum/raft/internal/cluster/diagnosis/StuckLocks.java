@@ -16,7 +16,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -59,28 +59,41 @@ final class StuckLocks {
    */
   static List<Finding> find(
       ReplicatedKv kv, String where, List<String> store, long nowMillis, Deadline deadline) {
-    return queues(until(kv, deadline)).stream()
+    Map<String, Queue> queues = new TreeMap<>();
+    List<Finding> found = new ArrayList<>();
+    if (!readQueues(until(kv, deadline), queues)) {
+      found.add(
+          Topic.NOT_EXAMINED.finding(
+              "More than %s calls wait for locks%s, and only that many were examined. List them"
+                  + " all %s.",
+              Amounts.count(MAX_TICKETS), where, command(store, "locks", "list")));
+    }
+    queues.values().stream()
         .sorted(Comparator.comparingLong(Queue::since))
         .limit(MAX_LOCKS)
         .flatMap(queue -> examine(until(kv, deadline), queue, where, store, nowMillis).stream())
-        .toList();
+        .forEach(found::add);
+    return found;
   }
 
   private static ReplicatedKv until(ReplicatedKv kv, Deadline deadline) {
     return kv.withTimeout(Duration.ofMillis(Math.max(1, deadline.remainingMillis())));
   }
 
-  private static Collection<Queue> queues(ReplicatedKv kv) {
-    Map<String, Queue> queues = new TreeMap<>();
+  /** Returns whether it has read all tickets. */
+  private static boolean readQueues(ReplicatedKv kv, Map<String, Queue> queues) {
     try (MvccCursor cursor = CallCursor.of(kv.openCursor(LockKeys.TICKETS))) {
-      for (int read = 0; read < MAX_TICKETS && cursor.next(); read++) {
+      for (int read = 0; cursor.next(); read++) {
+        if (read == MAX_TICKETS) {
+          return false;
+        }
         Ticket ticket = Ticket.decode(cursor.key());
         if (ticket != null && !LockKeys.isOfCandidate(ticket.id())) {
           queues.merge(ticket.lock(), new Queue(ticket.lock(), 1, ticket.since()), Queue::plus);
         }
       }
     }
-    return queues.values();
+    return true;
   }
 
   /* A semaphore is stuck if none of its permits has changed hands. */
@@ -126,8 +139,11 @@ final class StuckLocks {
           each >= ' ' && each < 0x7F && each != '\\' && (each != '-' || !name.isEmpty());
       name.append(isPlain ? String.valueOf((char) each) : "\\x" + HexFormat.of().toHexDigits(each));
     }
-    return CommandText.of(
-        Stream.concat(Stream.of("locks", "release", name.toString()), store.stream()).toList());
+    return command(store, "locks", "release", name.toString());
+  }
+
+  private static String command(List<String> store, String... words) {
+    return CommandText.of(Stream.concat(Stream.of(words), store.stream()).toList());
   }
 
   private static String quoted(String name) {

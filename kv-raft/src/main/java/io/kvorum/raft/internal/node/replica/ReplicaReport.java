@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.internal.KvorumJars;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
@@ -36,6 +37,7 @@ record ReplicaReport(
     lines.put("ready", text(health.ready()));
     lines.put("leader", server.leader().orElse("none"));
     membership.addresses().forEach((id, address) -> lines.put("member." + id, address));
+    membership.memberView().seen().values().forEach(member -> addLag(member, lines));
     lines.put("applied", String.valueOf(state.applied().applied().index()));
     lines.put("committed", String.valueOf(server.commitIndex()));
     lines.put("durable", String.valueOf(state.store().durablePosition().index()));
@@ -56,6 +58,13 @@ record ReplicaReport(
     lines.put("disk_free_bytes", String.valueOf(context.reserve().freeBytes()));
     lines.put("version", VERSION);
     return lines;
+  }
+
+  /* Only the leader knows it, and only of a member that has answered in its term. */
+  private void addLag(GroupMember member, Map<String, String> lines) {
+    member.entriesBehind().stream()
+        .filter(entries -> entries <= server.lastIndex())
+        .forEach(entries -> lines.put("behind." + member.id(), String.valueOf(entries)));
   }
 
   private static String text(HealthAnswer answer) {
