@@ -330,31 +330,6 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
     return kv.openCursor(range, reverse, options);
   }
 
-  @Deprecated
-  @Override
-  public ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options) {
-    return kv.scanPage(range, reverse, limit, options);
-  }
-
-  @Override
-  @Deprecated
-  public ScanPage scanPage(ScanToken token, int limit) {
-    return kv.scanPage(token, limit);
-  }
-
-  @Deprecated
-  @Override
-  public CompletableFuture<ScanPage> scanPageAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options) {
-    return kv.scanPageAsync(range, reverse, limit, options);
-  }
-
-  @Override
-  @Deprecated
-  public CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit) {
-    return kv.scanPageAsync(token, limit);
-  }
-
   @Override
   public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs) {
     return kv.watch(range, afterTs);

@@ -463,42 +463,9 @@ public final class KvMap<K, V> {
     return stored(format.range()).stream().map(format::toEntry);
   }
 
-  /**
-   * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null means
-   * unbounded. Null components at the end of a record key stand for the lowest values. Any other
-   * key is an exact bound.
-   *
-   * @deprecated use {@code entries().from(from).to(to).stream()}
-   */
-  @Deprecated(since = "0.6")
-  public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
-    return stored(format.range(from, to)).stream().map(format::toEntry);
-  }
-
-  /**
-   * As {@link #stream(Object, Object)}, from the last entry downwards.
-   *
-   * @deprecated use {@code entries().from(from).to(to).reverse().stream()}
-   */
-  @Deprecated(since = "0.6")
-  public Stream<Map.Entry<K, V>> reverseStream(@Nullable K from, @Nullable K to) {
-    return stored(format.range(from, to)).reverse().stream().map(format::toEntry);
-  }
-
   /** Returns the number of entries, with the cost and the timeout of {@link KvListing#count}. */
   public long size() {
     return entries().count();
-  }
-
-  /**
-   * Returns the number of entries from {@code from}, inclusive, to {@code to}, exclusive; null
-   * means unbounded.
-   *
-   * @deprecated use {@code entries().from(from).to(to).count()}
-   */
-  @Deprecated(since = "0.6")
-  public long size(@Nullable K from, @Nullable K to) {
-    return stored(format.range(from, to)).count();
   }
 
   /** See {@link #get(Object)}. */

@@ -414,28 +414,6 @@ public interface ReplicatedKv {
   }
 
   /**
-   * As {@link #openCursor(KeyRange)}, from the last key of the range downwards.
-   *
-   * @deprecated use {@code entries(range).reverse()}, or {@link #openCursor(KeyRange, boolean,
-   *     ReadOptions)}
-   */
-  @Deprecated(since = "0.6")
-  default MvccCursor openReverseCursor(KeyRange range) {
-    return openReverseCursor(range, DefaultRead.OPTIONS);
-  }
-
-  /**
-   * As {@link #openCursor(KeyRange, ReadOptions)}, from the last key of the range downwards.
-   *
-   * @deprecated use {@code entries(range).reverse()}, or {@link #openCursor(KeyRange, boolean,
-   *     ReadOptions)}
-   */
-  @Deprecated(since = "0.6")
-  default MvccCursor openReverseCursor(KeyRange range, ReadOptions options) {
-    return openCursor(range, true, options);
-  }
-
-  /**
    * Opens a cursor before the first key of the range, for scans of any length. However long it is
    * open, the cursor sees the state at its {@link MvccCursor#readTimestamp}, and its memory does
    * not grow with the range. The caller must close it. The timeout applies to the opening only.
@@ -447,66 +425,6 @@ public interface ReplicatedKv {
     Preconditions.notNull(range, "range");
     return KvListing.of(this, MapFormat.RAW, range);
   }
-
-  /**
-   * Returns the first keys of the range and a token for the next page, linearizable.
-   *
-   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
-   */
-  @Deprecated
-  default ScanPage firstPage(KeyRange range, int limit) {
-    return firstPage(range, limit, DefaultRead.OPTIONS);
-  }
-
-  /**
-   * Returns the first keys of the range that the read sees, and a token for the next page.
-   *
-   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
-   */
-  @Deprecated
-  default ScanPage firstPage(KeyRange range, int limit, ReadOptions options) {
-    return scanPage(range, false, limit, options);
-  }
-
-  /**
-   * Returns the last keys of the range, descending, and a token for the page before, linearizable.
-   *
-   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
-   */
-  @Deprecated
-  default ScanPage lastPage(KeyRange range, int limit) {
-    return lastPage(range, limit, DefaultRead.OPTIONS);
-  }
-
-  /**
-   * Returns the last keys of the range that the read sees, descending, and a token for the page
-   * before.
-   *
-   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
-   */
-  @Deprecated
-  default ScanPage lastPage(KeyRange range, int limit, ReadOptions options) {
-    return scanPage(range, true, limit, options);
-  }
-
-  /**
-   * Returns the first page of a scan, with the range that remains and the timestamp that was read.
-   *
-   * @param limit the maximum number of keys on the page, 1 or more
-   * @deprecated use {@link #entries} and {@link KvListing#page}
-   */
-  @Deprecated(since = "0.6")
-  ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options);
-
-  /**
-   * Returns the next page of a scan, on this or any other replica.
-   *
-   * @throws ReadTimestampCompactedException if the watermark has passed the scan's timestamp
-   * @deprecated the token alone chooses the range and the timestamp, so a caller who supplies it
-   *     can read any key, including deleted values. Use {@link #entries} and {@link KvListing#page}
-   */
-  @Deprecated
-  ScanPage scanPage(ScanToken token, int limit);
 
   /**
    * Publishes the commits that change something in a range, above a timestamp: first the commits
@@ -610,24 +528,6 @@ public interface ReplicatedKv {
   /** See {@link #reverseScan}. */
   CompletableFuture<List<KeyValue>> reverseScanAsync(
       KeyRange range, int limit, ReadOptions options);
-
-  /**
-   * See {@link #scanPage(KeyRange, boolean, int, ReadOptions)}.
-   *
-   * @deprecated use {@link #scanAsync} or {@link #reverseScanAsync}, and {@link #entries} for
-   *     pagination
-   */
-  @Deprecated(since = "0.6")
-  CompletableFuture<ScanPage> scanPageAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options);
-
-  /**
-   * See {@link #scanPage(ScanToken, int)}.
-   *
-   * @deprecated use {@link #entries}; see {@link #scanPage(ScanToken, int)} for the reason
-   */
-  @Deprecated
-  CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit);
 
   /**
    * Returns the keys with this prefix as a map with keys and values of your own types. It costs

@@ -41,21 +41,6 @@ public interface StoreReader {
     return Prefetching.NONE;
   }
 
-  /**
-   * Returns null if there is no value, or only {@link #getAt} can tell.
-   *
-   * @deprecated use {@link #cached}
-   * @hidden
-   */
-  @Deprecated
-  default byte @Nullable [] cachedAt(byte[] key, long ts) {
-    try {
-      return cached().getAt(key, ts);
-    } catch (CachedReader.Miss miss) {
-      return null;
-    }
-  }
-
   /** Returns the entries of those keys that have a value, in the order of the keys given. */
   default List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
     List<KeyValue> found = new ArrayList<>(keys.size());

@@ -80,14 +80,7 @@ final class PublicTypes {
 
   /** Arguments that every maker takes. */
   static @Nullable Object[] arguments(Executable maker) {
-    boolean token = maker.getDeclaringClass() == ScanToken.class;
-    return Arrays.stream(maker.getParameterTypes())
-        .map(type -> type == byte[].class && token ? token() : argument(type))
-        .toArray();
-  }
-
-  private static byte[] token() {
-    return new ScanToken(KeyRange.prefix(new byte[] {1, 2, 3}), 7, false).toBytes();
+    return Arrays.stream(maker.getParameterTypes()).map(PublicTypes::argument).toArray();
   }
 
   private static @Nullable Object argument(Class<?> type) {

@@ -69,7 +69,7 @@ final class RunningMemberTest {
     try (Lease lease = Lease.open(node.kv(), HOUR);
         HeldLock unused = lease.lock("billing", HOUR)) {
       await().until(() -> node.featureLevel() >= 3);
-      lease.announce(node.kv().map("services/", Codec.utf8(), Codec.utf8()), "a", "up");
+      lease.register(node.kv().map("services/", Codec.utf8(), Codec.utf8()), "a", "up");
       assertThat(kv("export", file("plain.jsonl")).err())
           .contains("1 entries were left out, because keys below kvorum.lock/ are locks")
           .contains("1 entries were left out, because they are announced")

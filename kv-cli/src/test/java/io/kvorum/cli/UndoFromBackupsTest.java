@@ -59,7 +59,7 @@ final class UndoFromBackupsTest {
       var expiry = kv.expiryOf(bytes("m/ttl"));
       Commit clear;
       try (Lease lease = Lease.open(kv, PATIENCE)) {
-        lease.announce(kv.map("m/", Codec.utf8(), Codec.utf8()), "announced", "here");
+        lease.register(kv.map("m/", Codec.utf8(), Codec.utf8()), "announced", "here");
         clear = kv.deletePrefix(bytes("m/"));
       }
       await().atMost(PATIENCE).until(() -> !clear.position().isAfter(kept.reached()));

@@ -134,7 +134,7 @@ class GroupsApartTest {
       for (String prefix : List.of("a/1/", "b/1/", "a/2/", "b/2/")) {
         Guard noting =
             tx -> touched.computeIfAbsent(tx, any -> new HashSet<>()).add(prefix.substring(0, 1));
-        lease.announce(kv.map(prefix, Codec.utf8(), Codec.utf8()).guardedBy(noting), "x", "up");
+        lease.register(kv.map(prefix, Codec.utf8(), Codec.utf8()).guardedBy(noting), "x", "up");
       }
       groups.replica("a").close();
       Watched renewals = Watched.of(kv, KeyRange.prefix(bytes("b/")), groups.timeOf("b"));
@@ -176,7 +176,12 @@ class GroupsApartTest {
           long before = groups.timeOf("c");
           for (int i = 0; i < 5; i++) {
             assertThat(kv.scan(A_AND_B, 9)).hasSize(2);
-            assertThat(kv.scanPage(A_AND_B, true, 9, ReadOptions.stale(BOUND)).entries())
+            assertThat(
+                    kv.entries(A_AND_B)
+                        .reverse()
+                        .with(ReadOptions.stale(BOUND))
+                        .page(null, 9)
+                        .items())
                 .hasSize(2);
           }
           return groups.timeOf("c") == before;

@@ -92,7 +92,8 @@ class IndependentGroupsTest {
     assertThat(kv.getAll(List.of(A, B))).hasSize(2);
     assertThat(kv.getAll(List.of(B, bytes("bz")))).hasSize(1);
     assertThat(kv.scan(free, 9, ReadOptions.stale(BOUND))).hasSize(3);
-    assertThat(kv.scanPage(free, true, 9, ReadOptions.linearizable()).entries()).hasSize(3);
+    assertThat(kv.entries(free).reverse().with(ReadOptions.linearizable()).page(null, 9).items())
+        .hasSize(3);
     assertThat(kv.<Boolean>transact(tx -> tx.get(A) != null && tx.get(B) != null)).isTrue();
     assertThat(kv.<Boolean>transact(tx -> tx.get(B) != null)).isTrue();
     assertThat(map.stream().toList()).hasSize(1);
@@ -232,7 +233,8 @@ class IndependentGroupsTest {
     try {
       for (int i = 0; i < 20 || (writes.get() < 100 && !writers.get(0).isDone()); i++) {
         assertEqualValues(kv.getAll(List.of(A, B)));
-        assertEqualValues(kv.scanPage(A_AND_B, false, 9, ReadOptions.linearizable()).entries());
+        assertEqualValues(
+            kv.entries(A_AND_B).with(ReadOptions.linearizable()).page(null, 9).items());
         assertEqualValues(kv.transact(tx -> tx.scan(A_AND_B, 9)));
       }
     } finally {

@@ -76,7 +76,7 @@ class LeasesTest {
     for (int i = 1; i < Lease.MOST_ENTRIES; i++) {
       locks.add(lease.lockAsync("order/" + i, Duration.ZERO));
     }
-    lease.announce(services, "a", "up");
+    lease.register(services, "a", "up");
     locks.forEach(CompletableFuture::join);
     assertThatThrownBy(() -> lease.tryLock("more")).isInstanceOf(OverloadedException.class);
     Watched watched = Watched.of(kv, KeyRange.all(), kv.readTimestamp());
@@ -152,7 +152,7 @@ class LeasesTest {
         .hasMessageContaining("in use with 1 permits");
     assertThatThrownBy(() -> lease.tryLock("x".repeat(70_000)))
         .isInstanceOf(InvalidArgumentException.class);
-    assertThatThrownBy(() -> lease.announce(services, "a", "x".repeat(17 << 20)))
+    assertThatThrownBy(() -> lease.register(services, "a", "x".repeat(17 << 20)))
         .isInstanceOf(InvalidArgumentException.class);
     assertThatThrownBy(() -> kv.transact(tx -> lease.tryLock("y")))
         .isInstanceOf(IllegalStateException.class);
@@ -182,8 +182,8 @@ class LeasesTest {
   @Test
   void aSuccessorKeepsItsAnnouncementWhenThePredecessorCloses() {
     try (Lease predecessor = Lease.open(kv, Lease.LONGEST)) {
-      predecessor.announce(services, "a", "up");
-      lease.announce(services, "a", "up");
+      predecessor.register(services, "a", "up");
+      lease.register(services, "a", "up");
     }
     assertThat(services.get("a")).isEqualTo("up");
   }

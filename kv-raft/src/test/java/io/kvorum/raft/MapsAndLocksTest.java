@@ -88,7 +88,7 @@ class MapsAndLocksTest {
                     lock.check(tx);
                   });
 
-      assertThatThrownBy(() -> lease.announce(guarded, "a", "late"))
+      assertThatThrownBy(() -> lease.register(guarded, "a", "late"))
           .isInstanceOf(LockLostException.class);
       assertThat(tries).hasValue(1);
       assertThat(guarded.get("a")).isNull();
@@ -173,7 +173,7 @@ class MapsAndLocksTest {
               .isInstanceOf(InvalidArgumentException.class)
               .hasMessageContaining("another store");
           try (Lease lease = Lease.open(store, Lease.LONGEST)) {
-            assertThatThrownBy(() -> lease.announce(foreign, "k", "v"))
+            assertThatThrownBy(() -> lease.register(foreign, "k", "v"))
                 .isInstanceOf(InvalidArgumentException.class);
             try (HeldLock lock = lease.lock("guard", PATIENCE)) {
               boolean sharesKeys = other.exists(new LockKeys.SeatKey("guard", 0).encode());
@@ -385,8 +385,8 @@ class MapsAndLocksTest {
       locks.add(lease.lead("many" + i, "me", Duration.ZERO));
     }
     KvMap<String, String> leaders = map(kv, "leaders/");
-    lease.announce(leaders.guardedBy(locks.get(0)), "fallen", "me");
-    lease.announce(leaders.guardedBy(locks.get(1)), "standing", "me");
+    lease.register(leaders.guardedBy(locks.get(0)), "fallen", "me");
+    lease.register(leaders.guardedBy(locks.get(1)), "standing", "me");
     Thread.currentThread().interrupt();
     locks.get(0).close();
     lease.close();
@@ -399,9 +399,9 @@ class MapsAndLocksTest {
   void anAnnouncementReplacesTheLastOne() {
     KvMap<String, String> services = map(kv, "services/");
     try (Lease lease = Lease.open(kv, Lease.LONGEST)) {
-      lease.announce(services, "a", "up");
-      lease.announce(map(kv, "others/"), "a", "up");
-      lease.announce(map(kv, "services/"), "a", "draining");
+      lease.register(services, "a", "up");
+      lease.register(map(kv, "others/"), "a", "up");
+      lease.register(map(kv, "services/"), "a", "draining");
       services.put("a", "up"); // of a successor
     }
     assertThat(services.get("a")).isEqualTo("up");

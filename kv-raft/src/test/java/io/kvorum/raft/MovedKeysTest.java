@@ -10,14 +10,13 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
 import java.io.ByteArrayInputStream;
@@ -133,14 +132,13 @@ class MovedKeysTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
   void earlierReadsGoOn() {
     for (String key : List.of("a", "n1", "n2", "n3", "x")) {
       kv.put(bytes(key), bytes("old"));
     }
     long then = kv.readTimestamp();
-    ScanPage page = kv.scanPage(KeyRange.all(), false, 2, ReadOptions.linearizable());
-    ScanToken rest = page.next().orElseThrow();
+    KvListing<KeyValue> earlier = kv.entries(KeyRange.all()).with(ReadOptions.at(then));
+    String rest = earlier.page(null, 2).next();
     move(UPPER, "b");
     kv.put(bytes("n2"), bytes("new"));
     kv.delete(bytes("n3"));
@@ -150,7 +148,7 @@ class MovedKeysTest {
 
     assertThat(shown(kv.scan(KeyRange.all(), 9, ReadOptions.at(then))))
         .containsExactly("a=old", "n1=old", "n2=old", "n3=old", "x=old");
-    assertThat(shown(kv.scanPage(rest, 9).entries())).containsExactly("n2=old", "n3=old", "x=old");
+    assertThat(shown(earlier.page(rest, 9).items())).containsExactly("n2=old", "n3=old", "x=old");
     assertThat(text(kv.get(bytes("n3"), ReadOptions.at(then)))).isEqualTo("old");
     assertThat(shown(kv.scan(KeyRange.all(), 9)))
         .containsExactly("a=old", "n1=old", "n2=new", "n4=new", "x=old");

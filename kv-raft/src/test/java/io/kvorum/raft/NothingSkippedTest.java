@@ -12,7 +12,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
-import io.kvorum.api.ScanToken;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -122,13 +121,12 @@ class NothingSkippedTest {
     }
   }
 
-  @SuppressWarnings("deprecation")
   private static void checkRestored(ReplicatedKv kv, long kept, long lost)
       throws InterruptedException {
     Class<?> refused = ReadTimestampCompactedException.class;
     assertThat(Watched.of(kv, KeyRange.all(), lost).next()).isInstanceOf(refused);
     assertThatThrownBy(() -> kv.get(A, ReadOptions.at(lost))).isInstanceOf(refused);
-    assertThatThrownBy(() -> kv.scanPage(new ScanToken(KeyRange.all(), lost, false), 1))
+    assertThatThrownBy(() -> kv.scan(KeyRange.all(), 1, ReadOptions.at(lost)))
         .isInstanceOf(refused);
     assertThat(kv.get(A, ReadOptions.at(kept))).isEqualTo(A);
     Watched resumed = Watched.of(kv, KeyRange.all(), kept);

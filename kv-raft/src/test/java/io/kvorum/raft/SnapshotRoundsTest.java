@@ -104,7 +104,11 @@ class SnapshotRoundsTest {
     List<Supplier<List<KeyValue>>> reads =
         List.of(
             () -> reader.getAll(List.of(A, B)),
-            () -> reader.scanPage(A_TO_B, false, 9, ReadOptions.linearizable()).entries());
+            () ->
+                reader.scan(
+                    A_TO_B,
+                    9,
+                    ReadOptions.at(reader.readTimestamp(A_TO_B, ReadOptions.linearizable()))));
     for (Supplier<List<KeyValue>> read : reads) {
       for (int question = 0; question < QUESTIONS; question++) {
         for (boolean expiresFirst : List.of(true, false)) {

@@ -14,8 +14,6 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
@@ -177,23 +175,6 @@ class ReplicatedExamplesTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void pages() {
-    for (int i = 0; i < 5; i++) {
-      kv.put(bytes("page/" + i), value);
-    }
-    KeyRange range = KeyRange.prefix(bytes("page/"));
-    // javadoc: ScanToken
-    ScanPage first = kv.firstPage(range, 3);
-    byte[] token = first.next().orElseThrow().toBytes(); // for a trusted process only
-    ScanPage second = kv.scanPage(ScanToken.fromBytes(token), 3); // on any replica
-    // javadoc ends
-    assertThat(first.entries()).hasSize(3);
-    assertThat(second.entries()).hasSize(2);
-    assertThat(second.next()).isEmpty();
-  }
-
-  @Test
   void cursors() {
     kv.put(bytes("cursor/1"), value);
     KeyRange range = KeyRange.prefix(bytes("cursor/"));
@@ -209,7 +190,6 @@ class ReplicatedExamplesTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
   void aCursorTellsItsTimestamp() {
     KeyRange range = KeyRange.prefix(bytes("told/"));
     Commit first = kv.put(bytes("told/1"), value);
@@ -217,8 +197,8 @@ class ReplicatedExamplesTest {
       Commit second = kv.put(bytes("told/2"), value);
       assertThat(cursor.readTimestamp()).isBetween(first.timestamp(), second.timestamp() - 1);
       ReadOptions same = ReadOptions.at(cursor.readTimestamp());
-      assertThat(kv.lastPage(range, 2, same).entries()).hasSize(1);
-      assertThat(kv.firstPage(range, 2, same).entries()).hasSize(1);
+      assertThat(kv.reverseScan(range, 2, same)).hasSize(1);
+      assertThat(kv.scan(range, 2, same)).hasSize(1);
     }
   }
 

@@ -47,7 +47,7 @@ class TestClockTest {
     try (Lease lease = Lease.open(kv, LIFE);
         Lease rival = Lease.open(kv, LIFE)) {
       HeldLock lock = lease.lock("job", Duration.ZERO);
-      lease.announce(services, "a", "up");
+      lease.register(services, "a", "up");
       AtomicBoolean isTold = new AtomicBoolean();
       lock.onLost(() -> isTold.set(true));
       for (int i = 0; i < 5; i++) {

@@ -192,16 +192,6 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * As {@link #register}, for an entry that stays as it is until the lease is closed.
-   *
-   * @deprecated use {@link #register}, whose result you may ignore
-   */
-  @Deprecated(since = "0.6")
-  public <K, V> void announce(KvMap<K, V> map, K key, V value) {
-    Announcement<V> unused = register(map, key, value);
-  }
-
-  /**
    * Puts an entry into a map and keeps it there as long as this lease is open: a registry of live
    * processes. Use the returned {@link Announcement} to change or remove the entry. If the entry
    * has expired during a pause, or was removed through the map, it is put again. A value that is

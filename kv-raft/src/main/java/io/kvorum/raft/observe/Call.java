@@ -17,7 +17,7 @@ public enum Call {
   TRANSACTION(true),
   /** {@code get}. */
   GET(false),
-  /** {@code scan}, {@code reverseScan} and {@code scanPage}. */
+  /** {@code scan} and {@code reverseScan}. */
   SCAN(false),
   /** {@code openCursor} and {@code openStream}, until the first entry or byte can be read. */
   OPEN(false);

@@ -104,19 +104,6 @@ class CachedReadsTest {
                     .hasCauseInstanceOf(Miss.class));
   }
 
-  @Test
-  @SuppressWarnings("deprecation")
-  void theReleasedCallGivesNullForAMiss() {
-    store.applyMutations(
-        List.of(Mutation.put(bytes(1), bytes(10)), Mutation.put(bytes(2), new byte[10_000])),
-        List.of(),
-        0,
-        1);
-
-    assertThat(store.cachedAt(bytes(1), 1)).isEqualTo(bytes(10));
-    assertThat(store.cachedAt(bytes(2), 1)).isNull();
-  }
-
   /* The older file is cached, and the newer one is not: RocksDB must not answer from the older. */
   @Test
   void aReadThatNeedsAFileMissesUntilItsBlockIsCached() {

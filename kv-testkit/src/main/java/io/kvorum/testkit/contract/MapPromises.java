@@ -41,7 +41,6 @@ final class MapPromises {
     return kv.map(prefix, Codec.utf8(), Codec.int64());
   }
 
-  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static void puts(List<ReplicatedKv> replicas, String prefix) {
     KvMap<String, Long> writer = map(replicas.get(0), prefix + "a/");
     Commit one = writer.put("one", 1L);
@@ -61,7 +60,7 @@ final class MapPromises {
           List.copyOf(map.getAll(List.of("two", "none", "one")).entrySet()),
           "several keys");
       equal(3L, map.size(), "without the other map");
-      equal(1L, map.size("p", "two"), "from p up to two");
+      equal(1L, map.entries().from("p").to("two").count(), "from p up to two");
     }
     Commit unused = writer.remove("one");
     equal(null, writer.get("one"), "removed");
@@ -102,7 +101,6 @@ final class MapPromises {
     equal(30L, map(replicas.get(0), prefix).get("count"), "the count");
   }
 
-  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static void order(List<ReplicatedKv> replicas, String prefix) {
     Map<Long, String> entries = new TreeMap<>();
     for (long i = 0; i < MANY; i++) {
@@ -113,10 +111,10 @@ final class MapPromises {
     for (ReplicatedKv kv : replicas) {
       KvMap<Long, String> map = kv.map(prefix, Codec.int64(), Codec.utf8());
       equal(List.copyOf(entries.entrySet()), map.stream().toList(), "all");
-      equal(List.of(-2L, -1L, 0L), map.stream(-2L, 1L).map(Map.Entry::getKey).toList(), "a part");
+      equal(List.of(-2L, -1L, 0L), map.keys().from(-2L).to(1L).stream().toList(), "a part");
       equal(
           List.of(0L, -1L, -2L),
-          map.reverseStream(null, 1L).limit(3).map(Map.Entry::getKey).toList(),
+          map.keys().to(1L).reverse().stream().limit(3).toList(),
           "downwards");
       long fromOneState =
           map.stream()

@@ -122,7 +122,6 @@ final class ReadPromises {
     }
   }
 
-  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static void invalid(List<ReplicatedKv> replicas, String prefix) {
     for (ReplicatedKv kv : replicas) {
       write(kv, prefix, "1", "a");
@@ -131,9 +130,7 @@ final class ReadPromises {
         refused(
             InvalidArgumentException.class,
             "a page of at most " + limit,
-            () ->
-                kv.scanPage(
-                    KeyRange.prefix(bytes(prefix)), false, limit, ReadOptions.linearizable()));
+            () -> kv.entries(KeyRange.prefix(bytes(prefix))).page(null, limit));
       }
     }
   }

@@ -9,11 +9,11 @@ import static io.kvorum.testkit.contract.Expect.texts;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ScanPage;
 import java.io.ByteArrayInputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,7 +87,6 @@ final class StatePromises {
     }
   }
 
-  @SuppressWarnings("deprecation")
   private static void backwards(List<ReplicatedKv> replicas, String prefix) {
     List<Mutation> mutations = new ArrayList<>();
     for (String key : List.of("a", "b", "c")) {
@@ -97,13 +96,17 @@ final class StatePromises {
     KeyRange range = KeyRange.prefix(bytes(prefix));
     for (ReplicatedKv kv : replicas) {
       equal(List.of(prefix + "c=v", prefix + "b=v"), texts(kv.reverseScan(range, 2)), "a scan");
-      ScanPage last = kv.lastPage(range, 2);
-      equal(List.of(prefix + "c=v", prefix + "b=v"), texts(last.entries()), "the last page");
-      ScanPage first = kv.scanPage(last.next().orElseThrow(), 2);
-      equal(List.of(prefix + "a=v"), texts(first.entries()), "the page before it");
-      equal(List.of(prefix + "a=v"), texts(kv.firstPage(range, 1).entries()), "the first page");
+      KvPage<KeyValue> last = kv.entries(range).reverse().page(null, 2);
+      equal(List.of(prefix + "c=v", prefix + "b=v"), texts(last.items()), "the last page");
+      KvPage<KeyValue> first = kv.entries(range).reverse().page(last.next(), 2);
+      equal(List.of(prefix + "a=v"), texts(first.items()), "the page before it");
+      equal(
+          List.of(prefix + "a=v"),
+          texts(kv.entries(range).page(null, 1).items()),
+          "the first page");
       equal("abc", keys(kv.openCursor(range), prefix), "upwards");
-      equal("cba", keys(kv.openReverseCursor(range), prefix), "downwards");
+      equal(
+          "cba", keys(kv.openCursor(range, true, ReadOptions.linearizable()), prefix), "downwards");
     }
   }
 

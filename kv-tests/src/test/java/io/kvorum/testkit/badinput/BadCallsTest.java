@@ -157,7 +157,6 @@ final class BadCallsTest {
     }
   }
 
-  @SuppressWarnings("deprecation")
   private static List<BadInput> reads() {
     return List.of(
         of("get", "key null", kv -> kv.get(null)),
@@ -176,8 +175,6 @@ final class BadCallsTest {
         of("scan", "range null", kv -> kv.scan(null, 1)),
         of("reverseScan", "range null", kv -> kv.reverseScan(null, 1, ReadOptions.linearizable())),
         of("openCursor", "range null", kv -> kv.openCursor(null, false, ReadOptions.lease())),
-        of("scanPage", "limit 0", kv -> kv.scanPage(KeyRange.all(), false, 0, ReadOptions.lease())),
-        of("scanPage", "token null", kv -> kv.scanPage(null, 1)),
         of("watch", "range null", kv -> kv.watch(null, 0)),
         of("watch", "timestamp -1", kv -> kv.watch(KeyRange.all(), -1)),
         of("watch", "progress null", kv -> kv.watch(KeyRange.all(), 0, null)),

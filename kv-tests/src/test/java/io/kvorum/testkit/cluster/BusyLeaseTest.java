@@ -208,7 +208,7 @@ class BusyLeaseTest {
       KvMap<String, String> services = kv.map("services/", Codec.utf8(), Codec.utf8());
       try (Lease lease = Lease.open(kv, Duration.ofSeconds(30));
           Lease rival = Lease.open(other, Duration.ofSeconds(30))) {
-        lease.announce(services, "n1", "up");
+        lease.register(services, "n1", "up");
         HeldLock lock = lease.lock("job", PATIENCE);
         CompletableFuture<HeldLock> waiting = rival.lockAsync("job", Duration.ofMinutes(9));
         awaitAttached(kv, 3);

@@ -100,7 +100,7 @@ final class FarGroupAwayTest {
     calls.put("getAll", kv -> kv.getAll(List.of(AWAY, HERE, AWAY)));
     calls.put("getAll at a timestamp", kv -> kv.getAll(List.of(AWAY, AWAY), ReadOptions.at(ts)));
     calls.put("scan", kv -> kv.scan(KeyRange.all(), 10));
-    calls.put("scanPage", kv -> kv.scanPage(KeyRange.from(AWAY), false, 10, ReadOptions.at(ts)));
+    calls.put("scan at a timestamp", kv -> kv.scan(KeyRange.from(AWAY), 10, ReadOptions.at(ts)));
     calls.put("openStream", kv -> kv.openStream(AWAY));
     calls.put("openCursor", kv -> kv.openCursor(KeyRange.all()));
     calls.put(

@@ -100,7 +100,7 @@ class LocalReadsTest {
         () -> {
           try (Lease lease = Lease.open(kv, MINUTE)) {
             lease.lock("lock", MINUTE).close();
-            lease.announce(services, "a", "up");
+            lease.register(services, "a", "up");
           }
         });
     work.put(

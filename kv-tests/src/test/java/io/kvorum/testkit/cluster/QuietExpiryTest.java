@@ -119,7 +119,8 @@ class QuietExpiryTest {
         "lease", node -> node.kv().get(KEY, ReadOptions.lease()) != null,
         "linearizable", node -> node.kv().get(KEY) != null,
         "scan", node -> !node.kv().scan(range, 9).isEmpty(),
-        "page", node -> !node.kv().scanPage(range, true, 9, stale).entries().isEmpty(),
+        "page",
+            node -> !node.kv().entries(range).reverse().with(stale).page(null, 9).items().isEmpty(),
         "cursor",
             node -> {
               try (MvccCursor cursor = node.kv().openCursor(range, false, atLeast)) {

@@ -12,8 +12,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -22,7 +20,6 @@ import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -201,50 +198,7 @@ class ReadKindsTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void pagesNeitherRepeatNorSkipOnWhicheverReplicaAndWhateverIsWrittenMeanwhile() {
-    List<String> expected = new ArrayList<>();
-    ReplicatedKv first = cluster.running().get(0).kv();
-    for (int i = 0; i < 25; i++) {
-      byte[] key = {'k', (byte) i}; // with a 00 byte, and one key a prefix of the next
-      first.put(key, bytes("v"));
-      expected.add(new String(key, UTF_8));
-    }
-    for (boolean reverse : new boolean[] {false, true}) {
-      List<String> seen = new ArrayList<>();
-      ScanPage page = first.scanPage(KeyRange.all(), reverse, 4, ReadOptions.linearizable());
-      for (int i = 1; ; i++) {
-        seen.addAll(keys(page.entries()));
-        if (page.next().isEmpty()) {
-          break;
-        }
-        first.put(new byte[] {'k', (byte) i, 1}, bytes("later"));
-        first.delete(new byte[] {'k', (byte) (24 - i)});
-        ScanToken token = ScanToken.fromBytes(page.next().get().toBytes());
-        ReplicatedKv other = cluster.running().get(i % 3).kv();
-        page = i % 2 == 0 ? other.scanPage(token, 4) : other.scanPageAsync(token, 4).join();
-      }
-      List<String> order = new ArrayList<>(expected);
-      if (reverse) {
-        Collections.reverse(order);
-      }
-      assertThat(seen).isEqualTo(order);
-      first.deletePrefix(new byte[0]);
-      for (String key : expected) {
-        first.put(key.getBytes(UTF_8), bytes("v"));
-      }
-    }
-  }
-
-  @Test
   void refusesBadArgumentsBeforeAnythingIsAsked() {
-    ReplicatedKv kv = cluster.running().get(0).kv();
-    for (int limit : new int[] {0, -1, Integer.MAX_VALUE}) {
-      assertThatThrownBy(
-              () -> kv.scanPage(KeyRange.all(), false, limit, ReadOptions.linearizable()))
-          .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("a page's limit is " + limit);
-    }
     assertThatThrownBy(() -> ReadOptions.at(-1)).isInstanceOf(InvalidArgumentException.class);
     assertThatThrownBy(() -> ReadOptions.atLeast(-1)).isInstanceOf(InvalidArgumentException.class);
     assertThatThrownBy(() -> ReadOptions.stale(Duration.ofNanos(-1)))

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
@@ -219,7 +218,7 @@ class ShardedHistoryTest {
   void aCommitBelowACommonMomentIsFound() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;
-    reader = ShardedHistoryTest::page;
+    reader = ShardedHistoryTest::streamed;
     planted = () -> request -> request instanceof Request.Clock ? new Request.Clock(0) : request;
     assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
   }
@@ -367,13 +366,15 @@ class ShardedHistoryTest {
     var unused = client.call(lists);
   }
 
-  /* A list has a timestamp for each group, and a page one for all. */
+  /* A scan has a timestamp for each group, and a stream one for all. */
   private static List<KeyValue> scan(KvNode node) {
-    return SCANS.incrementAndGet() % 2 == 0 ? page(node) : node.groups().sharded().scan(ALL, 100);
+    return SCANS.incrementAndGet() % 2 == 0
+        ? streamed(node)
+        : node.groups().sharded().scan(ALL, 100);
   }
 
-  private static List<KeyValue> page(KvNode node) {
-    return node.groups().sharded().scanPage(ALL, false, 100, ReadOptions.linearizable()).entries();
+  private static List<KeyValue> streamed(KvNode node) {
+    return node.groups().sharded().entries(ALL).stream().toList();
   }
 
   private static ListClient.Lists lists(KvNode node, Function<KvNode, List<KeyValue>> reader) {

@@ -14,6 +14,7 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.Mutation;
@@ -22,7 +23,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
@@ -75,7 +75,7 @@ final class SpreadFirstGroupTest {
     final KvMap<String, String> map;
     final KvMirror<String, String> mirror;
     final Recorder watch = new Recorder();
-    final ScanToken rest;
+    final KvListing<KeyValue> earlier;
     final AtomicBoolean isStopped = new AtomicBoolean();
     final CompletableFuture<Integer> transfers = new CompletableFuture<>();
 
@@ -86,10 +86,8 @@ final class SpreadFirstGroupTest {
       this.lock = lease.lock(name, PATIENCE);
       this.map = kv.map("map/", Codec.utf8(), Codec.utf8());
       this.mirror = map.mirror(10, PATIENCE);
-      this.rest =
-          kv.scanPage(KeyRange.prefix(bytes("page/")), false, 1, ReadOptions.linearizable())
-              .next()
-              .orElseThrow();
+      this.earlier =
+          kv.entries(KeyRange.prefix(bytes("page/2"))).with(ReadOptions.at(kv.readTimestamp()));
       kv.watch(KeyRange.prefix(bytes("watched/")), kv.readTimestamp()).subscribe(watch);
     }
 
@@ -181,7 +179,7 @@ final class SpreadFirstGroupTest {
                     () -> assertThat(watcher.watch.values(service.key("watched/"))).isEqualTo(all));
           }
           await().atMost(PATIENCE).until(() -> "value".equals(service.mirror.get("key")));
-          assertThat(service.kv.scanPage(service.rest, 9).entries())
+          assertThat(service.earlier.page(null, 9).items())
               .extracting(KeyValue::value)
               .containsExactly(bytes("old"));
           assertThat(service.lock.isHeld()).isTrue();

@@ -22,8 +22,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.Routes;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
@@ -309,8 +307,6 @@ class AsyncMethodsTest {
         case "List<Update>" -> list(Update.add(array("m/count"), 1));
         case "Update" -> Update.compareAndSet(array("m/z"), array("old"), array("new"));
         case "KeyRange" -> new KeyRange(array("m/a"), array("m/zz"));
-        case "ScanToken" ->
-            new ScanToken(new KeyRange(array("m/a"), array("m/zz")), kv.readTimestamp(), false);
         case "ReadOptions" -> ReadOptions.linearizable();
         case "RequestId" -> new RequestId(1, 1);
         case "Duration" -> Duration.ofHours(1);
@@ -381,8 +377,6 @@ class AsyncMethodsTest {
       return list.stream().map(AsyncMethodsTest::show).toList().toString();
     } else if (result instanceof KeyValue entry) {
       return show(entry.key()) + "=" + show(entry.value());
-    } else if (result instanceof ScanPage page) {
-      return show(page.entries());
     } else if (result instanceof UpdateResult update) {
       return update.isApplied() + " " + update.numbers();
     }

@@ -235,8 +235,7 @@ abstract class MapCases {
     KvMap<Folder, String> map = kv.map("m/", Codec.ofRecord(Folder.class), TEXT);
     List<Folder> own = List.of(new Folder(1, ""), new Folder(1, null), new Folder(1, "docs"));
     own.forEach(folder -> map.putAll(Map.of(folder, "", new Folder(2, folder.name()), "")));
-    assertThat(map.stream(new Folder(1, null), new Folder(2, null)).map(Map.Entry::getKey))
-        .isEqualTo(own);
+    assertThat(keysBetween(map, new Folder(1, null), new Folder(2, null))).isEqualTo(own);
   }
 
   @Test
@@ -252,13 +251,18 @@ abstract class MapCases {
     }
   }
 
+  private <K> List<K> keysBetween(KvMap<K, String> map, @Nullable K from, @Nullable K to) {
+    return kv.transact(tx -> map.in(tx).entries(from, to, 99)).stream()
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   @Test
   void aWholeKeyIsAnExactBound() {
     KvMap<Usage, String> map = usage(1, "", null, "ann");
     Usage bound = new Usage(null, 0);
-    assertThat(map.stream(bound, null).map(Map.Entry::getKey))
-        .containsExactly(bound, new Usage("ann", 0));
-    assertThat(map.size(null, bound)).isEqualTo(1);
+    assertThat(keysBetween(map, bound, null)).containsExactly(bound, new Usage("ann", 0));
+    assertThat(keysBetween(map, null, bound)).hasSize(1);
     assertThat(map.keys().from(bound).count()).as("in a listing, null is lowest").isEqualTo(3);
   }
 

@@ -9,12 +9,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Counter;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ScanPage;
 import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.simulation.Simulated;
@@ -84,15 +85,15 @@ final class ReadsInBodyTest {
     reads.put("scan", tx -> kv.scan(all, 200).size() == 151);
     reads.put("scanAsync", tx -> kv.scanAsync(all, 200).join().size() == 151);
     reads.put("reverseScan", tx -> Arrays.equals(kv.reverseScan(all, 1).get(0).key(), key));
-    reads.put("second page", tx -> secondPage(kv, all).entries().size() == 51);
+    reads.put("second page", tx -> secondPage(kv.entries(all)).size() == 51);
     reads.put("counter", tx -> kv.counter("m/6").get() == 1);
     reads.put("map", tx -> map(kv).get("6") != null);
     reads.put("asMap", tx -> map(kv).asMap().containsKey("6"));
     reads.put("size", tx -> map(kv).size() == 151);
     reads.put("stream", tx -> map(kv).stream().toList().size() == 151);
     reads.put(
-        "reverseStream",
-        tx -> map(kv).reverseStream(null, null).findFirst().orElseThrow().getValue() == 1);
+        "reversed stream",
+        tx -> map(kv).entries().reverse().stream().findFirst().orElseThrow().getValue() == 1);
     reads.put("page", tx -> map(kv).keys().page(null, 200).items().size() == 151);
     reads.put("tx.exists", tx -> tx.exists(key));
     reads.put("tx.openStream", tx -> content(tx.openStream(key)) != null);
@@ -101,9 +102,8 @@ final class ReadsInBodyTest {
     return reads;
   }
 
-  @SuppressWarnings("deprecation") // released programs page in this way
-  private static ScanPage secondPage(ReplicatedKv kv, KeyRange range) {
-    return kv.scanPage(kv.firstPage(range, 100).next().orElseThrow(), 100);
+  private static List<KeyValue> secondPage(KvListing<KeyValue> all) {
+    return all.page(all.page(null, 100).next(), 100).items();
   }
 
   private static void fill(ReplicatedKv kv) {

@@ -19,7 +19,6 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.Update;
@@ -34,7 +33,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
@@ -69,7 +67,6 @@ public final class Refusals {
             Update.add(key, 1),
             ReadOptions.linearizable(),
             new RequestId(1, 1),
-            new ScanToken(range, 1, false),
             Codec.utf8(),
             LIFE,
             InputStream.nullInputStream(),
@@ -195,7 +192,7 @@ public final class Refusals {
           () -> lease.lock(prefix, Duration.ofNanos(-1)),
           () -> lease.lock(prefix, Duration.ofDays(367)),
           () -> lease.tryLock("x".repeat(MvccStore.MAX_KEY_BYTES)),
-          () -> lease.announce(map, "x".repeat(MvccStore.MAX_KEY_BYTES), ""));
+          () -> lease.register(map, "x".repeat(MvccStore.MAX_KEY_BYTES), ""));
     }
   }
 
@@ -223,7 +220,7 @@ public final class Refusals {
     each(
         IllegalStateException.class,
         () -> lease.tryLock(prefix),
-        () -> lease.announce(map, "k", ""),
+        () -> lease.register(map, "k", ""),
         () -> lease.runAsLeader(prefix, "", LIFE, held -> {}));
   }
 
@@ -248,13 +245,5 @@ public final class Refusals {
         () -> keys.from("a").under("a"),
         () -> kv.map(prefix, Codec.int64(), Codec.utf8()).keys().under(1L));
     map.clear();
-    for (KeyRange rest : List.of(range, KeyRange.all(), KeyRange.from(new byte[0]))) {
-      ScanToken scan = new ScanToken(rest, 0, true);
-      byte[] whole = scan.toBytes();
-      assertThat(ScanToken.fromBytes(whole)).isEqualTo(scan);
-      IntStream.rangeClosed(0, whole.length + 1)
-          .filter(length -> length != whole.length)
-          .forEach(length -> bad(() -> ScanToken.fromBytes(Arrays.copyOf(whole, length))));
-    }
   }
 }

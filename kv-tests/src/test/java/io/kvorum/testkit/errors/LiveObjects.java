@@ -26,7 +26,6 @@ import io.kvorum.api.RecordCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.Routes;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Transaction;
@@ -317,7 +316,6 @@ final class LiveObjects implements AutoCloseable {
             Codec.utf8(),
             Map.of("k", "k"),
             new String[] {"city"},
-            new ScanToken(KeyRange.all(), 1, false),
             RequestId.parse("7-1"),
             Update.putIfAbsent(KEY, KEY),
             new LogPosition(1, numbers.incrementAndGet()),

@@ -13,8 +13,6 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.range.CallCursor;
@@ -131,10 +129,9 @@ record AnyCall(Session session, Random random) implements BasicKv {
 
   /** At least the first entries up to the limit. */
   private List<KeyValue> walk(KeyRange range, boolean reverse, int limit, ReadOptions options) {
-    return switch (random.nextInt(6)) {
-      case 0 -> pages(range, reverse, options);
-      case 1 -> cursor(range, reverse, options);
-      case 2 -> walk(range, reverse, limit, ReadOptions.at(readTimestamp(range, options)), true);
+    return switch (random.nextInt(5)) {
+      case 0 -> cursor(range, reverse, options);
+      case 1 -> walk(range, reverse, limit, ReadOptions.at(readTimestamp(range, options)), true);
       default -> walk(range, reverse, limit, options, random.nextBoolean());
     };
   }
@@ -157,26 +154,6 @@ record AnyCall(Session session, Random random) implements BasicKv {
       case 1 -> session.await("readTimestampAsync", kv -> kv.readTimestampAsync(range, options));
       default -> session.call("readTimestamp of a range", kv -> kv.readTimestamp(range, options));
     };
-  }
-
-  @SuppressWarnings("deprecation")
-  private List<KeyValue> pages(KeyRange range, boolean reverse, ReadOptions options) {
-    int size = 2 + random.nextInt(4);
-    boolean waits = random.nextBoolean();
-    ScanPage page =
-        waits
-            ? session.call("scanPage", kv -> kv.scanPage(range, reverse, size, options))
-            : session.await("scanPageAsync", kv -> kv.scanPageAsync(range, reverse, size, options));
-    List<KeyValue> found = new ArrayList<>(page.entries());
-    while (page.next().isPresent()) {
-      ScanToken token = ScanToken.fromBytes(page.next().get().toBytes());
-      page =
-          waits
-              ? session.call("scanPage of a token", kv -> kv.scanPage(token, size))
-              : session.await("scanPageAsync of a token", kv -> kv.scanPageAsync(token, size));
-      found.addAll(page.entries());
-    }
-    return found;
   }
 
   /** All items of a listing, read in pages of the given sizes. */

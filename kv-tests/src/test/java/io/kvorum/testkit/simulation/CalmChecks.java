@@ -71,8 +71,8 @@ final class CalmChecks {
     KvMap<String, Long> map = session.kv().map("lasting/", Codec.utf8(), Codec.int64());
     try (Lease lease = Lease.open(store, LEASE);
         HeldLock lock = lease.lock("lasting " + name, Session.LONG_TIMEOUT)) {
-      lease.announce(map, name, 1L);
-      lease.announce(map, name + " taken", 1L);
+      lease.register(map, name, 1L);
+      lease.register(map, name + " taken", 1L);
       map.put(name + " taken", 2L);
       load.kernel.sleep(LEASE.toNanos() + SECOND);
       load.check(

@@ -240,8 +240,10 @@ class AccessTest {
       assertThat(
               reader
                   .sharded()
-                  .scanPage(KeyRange.all(), false, 10, ReadOptions.linearizable())
-                  .entries())
+                  .entries(KeyRange.all())
+                  .with(ReadOptions.linearizable())
+                  .page(null, 10)
+                  .items())
           .hasSize(2);
     }
     Request ahead =

@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A token is unpadded base64url of these bytes (version 1 is ScanToken):
+ * Implementation notes. A token is unpadded base64url of these bytes:
  *
  *   token    := u8 version (2)  checksum  lastKey
  *   checksum := 8 bytes of the Digest of the direction, the range's bounds and lastKey

@@ -15,8 +15,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
@@ -35,7 +33,7 @@ import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.group.GroupReads;
-import io.kvorum.raft.internal.client.group.GroupReads.Scanned;
+import io.kvorum.raft.internal.client.group.GroupReads.Scan;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.client.txn.KeyOrder;
@@ -576,79 +574,24 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public List<KeyValue> scan(KeyRange range, int limit, ReadOptions options) {
-    return times.time(
-        Call.SCAN,
-        () -> ranges().read(range, false, limit, options, RangeCalls.Kind.LIST).entries());
+    return times.time(Call.SCAN, () -> ranges().read(new Scan(range, false, limit), options));
   }
 
   @Override
   public List<KeyValue> reverseScan(KeyRange range, int limit, ReadOptions options) {
-    return times.time(
-        Call.SCAN,
-        () -> ranges().read(range, true, limit, options, RangeCalls.Kind.LIST).entries());
-  }
-
-  @Deprecated
-  @Override
-  public ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options) {
-    return times.time(
-        Call.SCAN,
-        () ->
-            RangeCalls.page(
-                ranges()
-                    .read(range, reverse, RangeCalls.oneMore(limit), options, RangeCalls.Kind.PAGE),
-                range,
-                reverse,
-                limit));
-  }
-
-  @Override
-  @Deprecated
-  public ScanPage scanPage(ScanToken token, int limit) {
-    Preconditions.notNull(token, "token");
-    return scanPage(token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
+    return times.time(Call.SCAN, () -> ranges().read(new Scan(range, true, limit), options));
   }
 
   @Override
   public CompletableFuture<List<KeyValue>> scanAsync(
       KeyRange range, int limit, ReadOptions options) {
-    return async(
-        Call.SCAN,
-        () ->
-            ranges()
-                .readAsync(range, false, limit, options, RangeCalls.Kind.LIST)
-                .thenApply(Scanned::entries));
+    return async(Call.SCAN, () -> ranges().readAsync(new Scan(range, false, limit), options));
   }
 
   @Override
   public CompletableFuture<List<KeyValue>> reverseScanAsync(
       KeyRange range, int limit, ReadOptions options) {
-    return async(
-        Call.SCAN,
-        () ->
-            ranges()
-                .readAsync(range, true, limit, options, RangeCalls.Kind.LIST)
-                .thenApply(Scanned::entries));
-  }
-
-  @Deprecated
-  @Override
-  public CompletableFuture<ScanPage> scanPageAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options) {
-    return async(
-        Call.SCAN,
-        () ->
-            ranges()
-                .readAsync(range, reverse, RangeCalls.oneMore(limit), options, RangeCalls.Kind.PAGE)
-                .thenApply(found -> RangeCalls.page(found, range, reverse, limit)));
-  }
-
-  @Override
-  @Deprecated
-  public CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit) {
-    Preconditions.notNull(token, "token");
-    return scanPageAsync(
-        token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
+    return async(Call.SCAN, () -> ranges().readAsync(new Scan(range, true, limit), options));
   }
 
   @Override

@@ -1,24 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
-import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.group.GroupReads.Scan;
-import io.kvorum.raft.internal.client.group.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 
@@ -44,110 +38,76 @@ record RangeCalls(KvClient client, Router router, CallThreads threads) {
         });
   }
 
-  Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
-    Deadline deadline = client.check(range, options);
-    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
+  List<KeyValue> read(Scan scan, ReadOptions options) {
+    Deadline deadline = client.check(scan.range(), options);
+    StoreReads.Scan checked =
+        StoreReads.ofRange(router.storeId(), scan.range(), scan.reverse(), options);
     return checked == null
-        ? read(range, reverse, limit, options, kind, deadline)
-        : noted(
-            checked, read(range, reverse, limit, checked.options(), kind, deadline), limit, kind);
+        ? read(scan, options, deadline)
+        : noted(checked, read(scan, checked.options(), deadline), scan);
   }
 
   /* Where one group holds the whole range, it answers alone. */
-  private Scanned read(
-      KeyRange range,
-      boolean reverse,
-      int limit,
-      ReadOptions options,
-      Kind kind,
-      Deadline deadline) {
+  private List<KeyValue> read(Scan scan, ReadOptions options, Deadline deadline) {
+    KeyRange range = scan.range();
     return router.read(
         options,
         deadline,
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
           if (pieces.size() == 1) {
-            return pieces
-                .get(0)
-                .reads()
-                .scan(new Scan(range, reverse, limit, kind == Kind.PAGE), options, deadline);
-          } else if (kind == Kind.PAGE || options instanceof ReadOptions.At) {
+            return pieces.get(0).reads().scan(scan, options, deadline);
+          } else if (options instanceof ReadOptions.At) {
             long ts = client.timestampOf(range, options, deadline);
-            return new Scanned(
-                scan(inOrder(routing, range, reverse, ts), reverse, limit, key -> ts, deadline),
-                ts);
+            return scan(inOrder(routing, range, scan.reverse(), ts), scan, key -> ts, deadline);
           }
           ToLongFunction<byte[]> moment = routing.snapshotOf(List.of(range), options, deadline);
-          return new Scanned(scan(inOrder(pieces, reverse), reverse, limit, moment, deadline), 0);
+          return scan(inOrder(pieces, scan.reverse()), scan, moment, deadline);
         });
   }
 
-  private static Scanned noted(StoreReads.Scan checked, Scanned found, int limit, Kind kind) {
-    checked.found(found.entries(), limit);
-    if (kind == Kind.PAGE) {
-      checked.continuesAt(found.timestamp());
-    }
+  private static List<KeyValue> noted(StoreReads.Scan checked, List<KeyValue> found, Scan scan) {
+    checked.found(found, scan.limit());
     return found;
   }
 
-  /** A page needs one timestamp of all its groups, for its token. A list reports no timestamp. */
-  enum Kind {
-    LIST,
-    PAGE
-  }
-
   private static List<KeyValue> scan(
-      List<Piece> pieces,
-      boolean reverse,
-      int limit,
-      ToLongFunction<byte[]> moment,
-      Deadline deadline) {
+      List<Piece> pieces, Scan scan, ToLongFunction<byte[]> moment, Deadline deadline) {
     List<KeyValue> found = new ArrayList<>();
     for (Piece piece : pieces) {
-      int left = limit - found.size();
+      int left = scan.limit() - found.size();
       if (left > 0) {
         byte[] start = piece.keys().start();
         ReadOptions at = ReadOptions.at(moment.applyAsLong(start == null ? NO_BYTES : start));
         found.addAll(
-            piece
-                .reads()
-                .scan(new Scan(piece.keys(), reverse, left, false), at, deadline)
-                .entries());
+            piece.reads().scan(new Scan(piece.keys(), scan.reverse(), left), at, deadline));
       }
     }
     return found;
   }
 
-  CompletableFuture<Scanned> readAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
-    Deadline deadline = client.check(range, options);
-    StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, reverse, options);
+  CompletableFuture<List<KeyValue>> readAsync(Scan scan, ReadOptions options) {
+    Deadline deadline = client.check(scan.range(), options);
+    StoreReads.Scan checked =
+        StoreReads.ofRange(router.storeId(), scan.range(), scan.reverse(), options);
     return checked == null
-        ? readAsync(range, reverse, limit, options, kind, deadline)
-        : readAsync(range, reverse, limit, checked.options(), kind, deadline)
-            .thenApply(found -> noted(checked, found, limit, kind));
+        ? readAsync(scan, options, deadline)
+        : readAsync(scan, checked.options(), deadline)
+            .thenApply(found -> noted(checked, found, scan));
   }
 
   /* A read over several groups waits for them, which no reader's thread may do. */
-  private CompletableFuture<Scanned> readAsync(
-      KeyRange range,
-      boolean reverse,
-      int limit,
-      ReadOptions options,
-      Kind kind,
-      Deadline deadline) {
+  private CompletableFuture<List<KeyValue>> readAsync(
+      Scan scan, ReadOptions options, Deadline deadline) {
     return router.readAsync(
         options,
         deadline,
         routing -> {
-          List<Piece> pieces = routing.pieces(range, options);
+          List<Piece> pieces = routing.pieces(scan.range(), options);
           return pieces.size() == 1
-              ? pieces
-                  .get(0)
-                  .reads()
-                  .scanAsync(new Scan(range, reverse, limit, kind == Kind.PAGE), options, deadline)
+              ? pieces.get(0).reads().scanAsync(scan, options, deadline)
               : CompletableFuture.supplyAsync(
-                  () -> read(range, reverse, limit, options, kind, deadline), threads.background());
+                  () -> read(scan, options, deadline), threads.background());
         });
   }
 
@@ -161,24 +121,5 @@ record RangeCalls(KvClient client, Router router, CallThreads threads) {
       Collections.reverse(pieces);
     }
     return pieces;
-  }
-
-  /* The entry after a page shows whether there is another page. */
-  static int oneMore(int limit) {
-    if (limit < 1 || limit == Integer.MAX_VALUE) {
-      throw new InvalidArgumentException(
-          "a page's limit is " + limit + ", but must be between 1 and " + (Integer.MAX_VALUE - 1));
-    }
-    return limit + 1;
-  }
-
-  static ScanPage page(Scanned scanned, KeyRange range, boolean reverse, int limit) {
-    List<KeyValue> found = scanned.entries();
-    if (found.size() <= limit) {
-      return new ScanPage(found, Optional.empty());
-    }
-    KeyRange rest = Ranges.after(range, found.get(limit - 1).key(), reverse);
-    return new ScanPage(
-        found.subList(0, limit), Optional.of(new ScanToken(rest, scanned.timestamp(), reverse)));
   }
 }

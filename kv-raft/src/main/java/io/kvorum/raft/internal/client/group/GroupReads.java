@@ -61,15 +61,8 @@ public class GroupReads {
     this(other.store, other.large, timestamps, other.readers, other.lifecycle);
   }
 
-  /**
-   * The entries that a scan asks for.
-   *
-   * @param showsTimestamp whether the caller learns the timestamp, which must then cover all keys
-   */
-  public record Scan(KeyRange range, boolean reverse, int limit, boolean showsTimestamp) {}
-
-  /** Entries, and the timestamp at which they were read. */
-  public record Scanned(List<KeyValue> entries, long timestamp) {}
+  /** The entries that a scan asks for. */
+  public record Scan(KeyRange range, boolean reverse, int limit) {}
 
   /** One step of a query, its timestamp, and the value of its state key. */
   public record Queried(KeyQuery.Answer answer, long timestamp, byte @Nullable [] state) {}
@@ -116,13 +109,15 @@ public class GroupReads {
         .open(key, awaitNarrow(ReadKeys.of(key), options, deadline));
   }
 
-  public Scanned scan(Scan scan, ReadOptions options, Deadline deadline) {
-    return scanAt(scan, await(find(scan, options, deadline), deadline), deadline);
+  public List<KeyValue> scan(Scan scan, ReadOptions options, Deadline deadline) {
+    return scanAt(scan, awaitNarrow(ReadKeys.of(scan.range()), options, deadline), deadline);
   }
 
-  public CompletableFuture<Scanned> scanAsync(Scan scan, ReadOptions options, Deadline deadline) {
+  public CompletableFuture<List<KeyValue>> scanAsync(
+      Scan scan, ReadOptions options, Deadline deadline) {
     Executor scanners = store.apply(deadline).prefetching().readers(readers);
-    return find(scan, options, deadline).thenApplyAsync(ts -> scanAt(scan, ts, deadline), scanners);
+    return findNarrow(ReadKeys.of(scan.range()), options, deadline)
+        .thenApplyAsync(ts -> scanAt(scan, ts.value(), deadline), scanners);
   }
 
   public MvccCursor openCursor(
@@ -147,20 +142,11 @@ public class GroupReads {
     return answer == null ? null : new Queried(answer, ts, state);
   }
 
-  private Scanned scanAt(Scan scan, long ts, Deadline deadline) {
+  private List<KeyValue> scanAt(Scan scan, long ts, Deadline deadline) {
     StoreReader now = store.apply(deadline);
-    return new Scanned(
-        scan.reverse()
-            ? now.reverseScanAt(scan.range(), scan.limit(), ts)
-            : now.scanAt(scan.range(), scan.limit(), ts),
-        ts);
-  }
-
-  private CompletableFuture<Long> find(Scan scan, ReadOptions options, Deadline deadline) {
-    return scan.showsTimestamp()
-        ? find(scan.range(), options, deadline)
-        : findNarrow(ReadKeys.of(scan.range()), options, deadline)
-            .thenApply(NarrowTimestamp::value);
+    return scan.reverse()
+        ? now.reverseScanAt(scan.range(), scan.limit(), ts)
+        : now.scanAt(scan.range(), scan.limit(), ts);
   }
 
   /** See {@link TimestampSource#findNarrow}. */

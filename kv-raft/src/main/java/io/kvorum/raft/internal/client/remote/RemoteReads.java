@@ -88,24 +88,22 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
   }
 
   @Override
-  public Scanned scan(Scan scan, ReadOptions options, Deadline deadline) {
+  public List<KeyValue> scan(Scan scan, ReadOptions options, Deadline deadline) {
     return Waiting.until(deadline, scanAsync(scan, options, deadline), UnavailableException::new);
   }
 
   @Override
-  public CompletableFuture<Scanned> scanAsync(Scan scan, ReadOptions options, Deadline deadline) {
+  public CompletableFuture<List<KeyValue>> scanAsync(
+      Scan scan, ReadOptions options, Deadline deadline) {
     List<StoredEntry> found = new ArrayList<>();
     return pages(
             members,
-            timestamps
-                .read(options, deadline)
-                .setReverse(scan.reverse())
-                .setKeysOnly(!scan.showsTimestamp()),
+            timestamps.read(options, deadline).setReverse(scan.reverse()).setKeysOnly(true),
             scan.range(),
             scan.limit(),
             found,
             deadline)
-        .thenApply(ts -> new Scanned(StoredEntry.plain(found), ts));
+        .thenApply(ts -> StoredEntry.plain(found));
   }
 
   /**

@@ -15,6 +15,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
@@ -78,7 +79,8 @@ class RemoteClusterTest {
       assertThat(remote.get(key("k"))).isNull();
 
       List<KeyValue> found = new ArrayList<>(); // more than a page
-      try (MvccCursor cursor = remote.openReverseCursor(KeyRange.all())) {
+      try (MvccCursor cursor =
+          remote.openCursor(KeyRange.all(), true, ReadOptions.linearizable())) {
         while (cursor.next()) {
           unused(node.kv().delete(key("k1000"))); // is not seen: it is all of one moment
           found.add(cursor.entry());
