@@ -10,10 +10,9 @@
 
   <artifactId>compatible-tools</artifactId>
   <packaging>pom</packaging>
-  <description>The jars that .ci/compatible fetches. Not published.</description>
+  <description>The tool that .ci/compatible fetches. Not published.</description>
 
   <dependencies>
     <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>${japicmp.version}</version></dependency>
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-console</artifactId></dependency>
   </dependencies>
 </project>

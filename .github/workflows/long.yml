@@ -35,7 +35,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # earlier releases are built from the history
+          fetch-depth: 0 # the previous release is built from the history
       - uses: actions/setup-java@v4
         with:
           distribution: temurin

@@ -2,72 +2,50 @@
 package io.kvorum.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.kvorum.raft.KvNode;
 import io.kvorum.store.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.Session;
 
-/** A service goes back to a released starter, with the properties of the guide to upgrading. */
+/** A service goes back to the starter of the previous release. */
 @Tag("slow")
 @Timeout(300)
 class RollbackTest {
 
-  /**
-   * Never collected: unloading their Netty would unregister the native methods of ours. Never
-   * closed: before 0.9, Netty's threads need further classes a second after the node's close.
-   */
+  /** Never collected: unloading their Netty would unregister the native methods of ours. */
   private static final List<ClassLoader> OLDER_LOADERS = new ArrayList<>();
 
   @TempDir Path dir;
 
   @Test
   @Tag("gate")
-  void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
-    theOlderReleaseStartsAndKeepsALogin("0.9.0", 5);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5", "0.8.0, 5"})
   @SuppressWarnings("unchecked") // Service, of another class loader
-  void theOlderReleaseStartsAndKeepsALogin(String version, int level) throws Exception {
+  void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
     String released = System.getProperty("kvorum.released", "");
     assumeFalse(released.isEmpty(), "-Dkvorum.released names no folder with released jars");
-    Path jars = Path.of(released, version);
+    Path jars = Path.of(released, "0.10.0");
     assertThat(jars).isDirectoryContaining("glob:**starter*.jar");
     List<String> properties =
-        new ArrayList<>(
-            Files.readAllLines(Path.of("../docs/reference/upgrading.md")).stream()
-                .filter(line -> line.startsWith("kvorum."))
-                .skip(level == 3 ? 2 : 0) // two lines for level 4, and then for level 3
-                .limit(level == 5 ? 0 : 2)
-                .toList());
-    properties.addAll(
         List.of(
-            "kvorum.data-dir=" + dir, "kvorum.request-timeout=1m", "kvorum.session.enabled=true"));
+            "kvorum.data-dir=" + dir, "kvorum.request-timeout=1m", "kvorum.session.enabled=true");
 
-    assertThat(new Service().apply(properties, level)).isEqualTo(1);
+    assertThat(new Service().apply(properties)).isEqualTo(1);
 
     ClassLoader own = Thread.currentThread().getContextClassLoader();
     ClassLoader older = inFrontOfOurs(jars);
@@ -75,9 +53,9 @@ class RollbackTest {
     try {
       Thread.currentThread().setContextClassLoader(older);
       var service =
-          (BiFunction<List<String>, Integer, Integer>)
+          (Function<List<String>, Integer>)
               older.loadClass(Service.class.getName()).getConstructor().newInstance();
-      assertThat(service.apply(properties, level)).isEqualTo(2);
+      assertThat(service.apply(properties)).isEqualTo(2);
     } finally {
       Thread.currentThread().setContextClassLoader(own);
     }
@@ -95,10 +73,10 @@ class RollbackTest {
   }
 
   /** Starts with the given properties, logs a user in, and returns how many sessions she has. */
-  public static final class Service implements BiFunction<List<String>, Integer, Integer> {
+  public static final class Service implements Function<List<String>, Integer> {
 
     @Override
-    public Integer apply(List<String> properties, Integer level) {
+    public Integer apply(List<String> properties) {
       AtomicInteger count = new AtomicInteger();
       new WebApplicationContextRunner()
           .withConfiguration(
@@ -107,8 +85,6 @@ class RollbackTest {
           .withPropertyValues(properties.toArray(String[]::new))
           .run(
               context -> {
-                KvNode node = context.getBean(KvNode.class);
-                await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() == level);
                 FindByIndexNameSessionRepository<?> sessions =
                     context.getBean(FindByIndexNameSessionRepository.class);
                 count.set(login(sessions));

@@ -87,7 +87,7 @@ final class ForeignLibrariesTest {
   @ParameterizedTest
   @ValueSource(strings = {"kv-(api|store|fsm|raft)", "kv-(api|records)"})
   void aMixWithAnOlderKvorumIsRefusedBeforeAnyFileIsMade(String older) throws Exception {
-    assertThat(run(Release.of("0.5.0").jars(), older, RecordsService.class.getName()))
+    assertThat(run(Release.previous().jars(), older, RecordsService.class.getName()))
         .contains("StoreFailedException: Kvorum's jars must have one version", "kvorum-bom");
     assertThat(folder.resolve("kv")).doesNotExist();
   }

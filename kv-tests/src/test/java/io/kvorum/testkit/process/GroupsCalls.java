@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
@@ -15,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A store over the groups a and b, with the calls that 0.2 has. */
+/** A store over the groups a and b. */
 final class GroupsCalls {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -41,25 +40,26 @@ final class GroupsCalls {
               + groups.all().values().stream()
                   .map(group -> " " + group.featureLevel())
                   .collect(Collectors.joining());
-      case "put" -> put(node, words[1]);
-      case "keys" -> keys(node.kv()) + " " + keys(groups.sharded());
+      case "write" -> {
+        write(groups.sharded().withTimeout(PATIENCE), "node", Integer.parseInt(words[1]));
+        yield "";
+      }
       default -> throw new InvalidArgumentException("unknown call " + call);
     };
   }
 
-  /* One key in the first group, and then one in each of the two others, together. */
-  private static String put(KvNode node, String number) {
-    byte[] value = bytes(number);
-    Commit unused = node.kv().withTimeout(PATIENCE).put(bytes("first" + number), value);
-    List<Mutation> both =
-        List.of(Mutation.put(bytes("a" + number), value), Mutation.put(bytes("z" + number), value));
-    return "" + node.groups().sharded().withTimeout(PATIENCE).write(both).timestamp();
-  }
-
-  private static String keys(ReplicatedKv kv) {
-    return kv.withTimeout(PATIENCE).scan(KeyRange.all(), 10_000).stream()
-        .map(entry -> new String(entry.key(), UTF_8))
-        .collect(Collectors.joining(" "));
+  /** Writes a key in each group together, and counts that. An update needs feature level 3. */
+  static void write(ReplicatedKv kv, String writer, int number) {
+    byte[] value = bytes("" + number);
+    Commit unused =
+        kv.write(
+            List.of(
+                Mutation.put(bytes("a/" + writer + "/" + number), value),
+                Mutation.put(bytes("z/" + writer + "/" + number), value)));
+    long count = kv.counter("count/" + writer).increment();
+    if (count != number + 1) {
+      throw new IllegalStateException(writer + " has counted " + count + " at write " + number);
+    }
   }
 
   private static byte[] bytes(String text) {

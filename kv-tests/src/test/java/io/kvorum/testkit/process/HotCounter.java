@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** Callers that read and increment one counter. Uses only calls that release 0.8 has. */
+/** Callers that read and increment one counter. */
 public final class HotCounter {
 
   private static final int CALLERS = 8;

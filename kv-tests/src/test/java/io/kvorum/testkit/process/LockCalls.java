@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One claim of a replica's process to the lock "job", with the calls that 0.2 has. */
+/** One claim of a replica's process to the lock "job". */
 final class LockCalls {
 
   private static final Duration LIFE = Duration.ofMinutes(5);

@@ -13,13 +13,14 @@ import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvorumClient;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 
-/** Makes one call of each kind as a client of a store over two groups: {@code seeds}. */
+/** Makes one call of each kind as a client of a store over two groups: {@code seeds folder}. */
 public final class OlderClient {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -28,8 +29,7 @@ public final class OlderClient {
 
   public static void main(String[] arguments) throws Exception {
     System.out.println(KvorumClient.class.getProtectionDomain().getCodeSource().getLocation());
-    try (KvorumClient client =
-        KvorumClient.builder().seeds(arguments[0]).requestTimeout(PATIENCE).start()) {
+    try (KvorumClient client = UpgradedReplica.client(arguments[0], Path.of(arguments[1]))) {
       ReplicatedKv kv = client.sharded();
       byte[] low = "a-client".getBytes(UTF_8);
       byte[] high = "z-client".getBytes(UTF_8);

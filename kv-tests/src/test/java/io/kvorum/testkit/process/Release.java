@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The jars of a released version. The property {@code kvorum.released} names a folder that has
- * those of each release in a folder of its own.
+ * The jars of the previous release. The property {@code kvorum.released} names the folder into
+ * which {@code .ci/released} has built them.
  */
 record Release(Path jars) {
+
+  static final String VERSION = "0.10.0";
 
   /** The options of a child JVM. */
   static final List<String> JVM =
@@ -24,10 +26,10 @@ record Release(Path jars) {
   private static final long PATIENCE_MINUTES = 5;
 
   /** Skips the test without the property. */
-  static Release of(String version) {
+  static Release previous() {
     String released = System.getProperty("kvorum.released", "");
     assumeFalse(released.isEmpty(), "-Dkvorum.released names no folder with released jars");
-    Path jars = Path.of(released, version).toAbsolutePath();
+    Path jars = Path.of(released, VERSION).toAbsolutePath();
     assertThat(jars).isDirectoryContaining("glob:**kv-raft*.jar");
     return new Release(jars);
   }
@@ -41,17 +43,7 @@ record Release(Path jars) {
 
   /** Runs a program on these jars, which must succeed, and returns its output. */
   String run(Path folder, String program, String... own) throws IOException, InterruptedException {
-    return run(folder, true, program, own);
-  }
 
-  /** Runs a program on these jars, which must fail, and returns its standard error. */
-  String refusal(Path folder, String program, String... own)
-      throws IOException, InterruptedException {
-    return run(folder, false, program, own);
-  }
-
-  private String run(Path folder, boolean succeeds, String program, String... own)
-      throws IOException, InterruptedException {
     Path out = Files.createTempFile(folder, "out", ".txt");
     Path err = Files.createTempFile(folder, "err", ".txt");
     Process process =
@@ -63,10 +55,10 @@ record Release(Path jars) {
             .start();
     try {
       assertThat(process.waitFor(PATIENCE_MINUTES, TimeUnit.MINUTES)).as("it has ended").isTrue();
-      assertThat(process.exitValue() == 0)
+      assertThat(process.exitValue())
           .as("%s%s", Files.readString(out), Files.readString(err))
-          .isEqualTo(succeeds);
-      return Files.readString(succeeds ? out : err);
+          .isZero();
+      return Files.readString(out);
     } finally {
       process.destroyForcibly();
     }

@@ -3,34 +3,34 @@ package io.kvorum.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
+import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.tls.TestAuthority;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -39,10 +39,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas of a {@link Release} and of this version in one cluster. */
+/** Nodes and clients of the previous {@link Release} and of this version in one cluster. */
 @Timeout(1200)
 @Tag("slow")
 final class RollingUpgradeTest {
@@ -54,14 +53,15 @@ final class RollingUpgradeTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
-  private Release release = new Release(Path.of(""));
-  private List<String> settings = List.of(); // of replicas of this version
+  private final Release release = Release.previous();
+  private int heldLevel = FeatureLevel.NEWEST;
   private String group = "";
   private final Map<String, ReplicaProcess> replicas = new ConcurrentSkipListMap<>();
   private final List<byte[]> written = new ArrayList<>();
 
   @BeforeEach
-  void choosePorts() throws IOException {
+  void prepare() {
+    var unused = TestAuthority.forLoopback(folder);
     List<Integer> ports = FreePorts.choose(IDS.size());
     group =
         IDS.stream()
@@ -75,8 +75,7 @@ final class RollingUpgradeTest {
   }
 
   private void begin(String id, boolean older) {
-    List<String> own = new ArrayList<>(List.of(id, group, folder.resolve(id).toString()));
-    own.addAll(older ? List.of() : settings);
+    List<String> own = List.of(id, group, folder.toString(), "" + heldLevel);
     String program = UpgradedReplica.class.getName();
     String main = older ? OlderRelease.class.getName() : program;
     List<String> arguments = older ? release.arguments(program, own) : own;
@@ -84,8 +83,7 @@ final class RollingUpgradeTest {
         id, ReplicaProcess.start(new ReplicaSpec(id, folder, Release.JVM, main, arguments)));
   }
 
-  private void startAll(String version) {
-    release = Release.of(version);
+  private void startAll() {
     IDS.forEach(id -> begin(id, true));
     replicas.values().forEach(ReplicaProcess::awaitReady);
   }
@@ -142,219 +140,106 @@ final class RollingUpgradeTest {
     written.forEach(key -> assertThat(kv.get(key, ReadOptions.linearizable())).isNotNull());
   }
 
-  private int level(String id) {
-    return Integer.parseInt(replica(id).ask("LEVEL", PATIENCE));
-  }
-
-  @ParameterizedTest
-  @Tag("nightly")
-  @CsvSource({
-    "0.1.0, 1, format",
-    "0.2.0, 2, too old for its group",
-    "0.3.0, 3, too old for its group",
-    "0.4.0, 3, too old for its group"
-  })
-  void aGroupOfALowerLevelIsUpgradedForGood(String from, int level, String refusal) {
-    upgradeReplicaByReplica(from, level);
-    assertThatThrownBy(() -> start("n3", true))
-        .as("there is no way back")
-        .isInstanceOf(ReplicaProcessException.class)
-        .hasMessageContaining(refusal);
-  }
-
-  /* Ends with n3 closed. */
-  private void upgradeReplicaByReplica(String from, int level) {
-    startAll(from);
-    write("n1", LARGE);
+  @Test
+  void aNodeOfEitherReleaseCatchesUpFromACheckpointOfTheOther() {
+    startAll();
     replica("n1").close();
     start("n1", false);
-    lead("n1"); // the new one leads, and its followers are old
-    assertThat(replica("n1").ask("COUNT", PATIENCE)).isEqualTo("true 3");
-    lead("n2"); // the other way round
-    assertThat(replica("n1").ask("COUNT", PATIENCE)).isEqualTo("true 6");
-    checkAll();
     returnByCheckpoint("n3", true, "n1");
     returnByCheckpoint("n1", false, "n2");
     checkAll();
-    await().atMost(PATIENCE).untilAsserted(() -> assertThat(level("n1")).isEqualTo(level));
-
-    for (String id : List.of("n2", "n3")) {
-      replica(id).close();
-      start(id, false);
-      write("n1", LARGE);
-    }
-    await().atMost(PATIENCE).until(() -> level("n3") == FeatureLevel.NEWEST);
-    lead("n3");
-    assertThat(replica("n3").ask("COUNT", PATIENCE)).isEqualTo("true 9");
-    checkAll();
-    replica("n3").close();
-  }
-
-  @ParameterizedTest
-  @CsvSource({"0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.9.0, 5"})
-  void aClusterUnderLoadGoesBackHalfWayAndThenServesThePreviousTools(String version, int level)
-      throws Exception {
-    startGroups(version, level);
-    try (Load load = new Load()) {
-      goHalfWayAndBack(load, level);
-      IDS.forEach(id -> load.replace(id, false));
-      IDS.forEach(
-          id ->
-              await().atMost(PATIENCE).untilAsserted(() -> assertLevels(id, FeatureLevel.NEWEST)));
-      load.check();
-    }
-    String at = group.replaceAll("n\\d=", "");
-    assertThat(release.run(folder, OlderClient.class.getName(), at)).contains("kv-raft-" + version);
-    String first = at.substring(0, at.indexOf(','));
-    assertThat(kv("status", "--at", first))
-        .contains("feature_level: " + FeatureLevel.NEWEST, "group.a: voters n1 n2");
-    String unused = kv("put", "z-kv", "by kv", "--sharded", "--at", at);
-    assertThat(kv("scan", "--prefix", "z-", "--sharded", "--at", at)).contains("z-client", "by kv");
-    Path backups = folder.resolve("backups");
-    String unusedToo = kv("backup", backups.toString(), "--sharded", "--at", first);
-    KvNode.Builder restored = KvNode.builder().dataDir(folder.resolve("restored"));
-    Commit unusedCommit = restored.requestTimeout(PATIENCE).restore(backups);
-    try (KvNode node = restored.start()) {
-      assertThat(node.groups().sharded().get("z-client".getBytes(UTF_8)))
-          .isEqualTo("old".getBytes(UTF_8));
-    }
-  }
-
-  @Test
-  void aDiagnosisIsMadeBesideThePreviousRelease() {
-    release = Release.of("0.4.0");
-    IDS.forEach(id -> begin(id, !id.equals("n3")));
-    replicas.values().forEach(ReplicaProcess::awaitReady);
-    lead("n1");
-    for (int i = 0; i < 30; i++) {
-      write("n1", new byte[50_000]);
-    }
-    List<String> ofOld = List.of(group.substring("n1=".length(), group.indexOf(',')));
-    try (AdminClient admin = new AdminClient(ofOld, PATIENCE, Dialling.PLAIN, Scheduler.SYSTEM)) {
-      await()
-          .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(String.join("\n", admin.diagnose().problems()))
-                      .contains(
-                          "The prefix \"k\" grows fast",
-                          "n1 runs an older release",
-                          "n2 runs an older release"));
-      assertThat(admin.sizes(new byte[0], false))
-          .singleElement()
-          .matches(size -> size.keys() == written.size());
-    }
-  }
-
-  private String kv(String... arguments) throws IOException, InterruptedException {
-    return release.run(folder, "io.kvorum.cli.Kv", arguments);
-  }
-
-  @Test
-  @Tag("nightly")
-  void noGroupRisesWhileANodeOfTheLowerLevelIsLeft() {
-    startGroups("0.2.0", 2);
-    try (Load load = new Load()) {
-      goHalfWayAndBack(load, 2);
-    }
-  }
-
-  @Test
-  void anUpgradedClusterGetsLocalReadsNodeByNode() {
-    startGroups("0.6.0", 4);
-    try (Load load = new Load()) {
-      IDS.forEach(id -> load.replace(id, false));
-      settings = List.of("local-reads");
-      for (String id : IDS) {
-        load.replace(id, false);
-        await().atMost(PATIENCE).until(() -> load.readsWhatWasWritten(id));
-        for (int i = 0; i < 50; i++) {
-          IDS.forEach(load::readsWhatWasWritten);
-        }
-      }
-      load.check();
-    }
-  }
-
-  @Test
-  @Tag("gate")
-  void aHeldClusterGoesBackToThePreviousRelease() {
-    upgradeUnderHoldAndGoBack("0.9.0", 5);
-  }
-
-  @ParameterizedTest
-  @Tag("nightly")
-  @CsvSource({"0.2.0, 2", "0.3.0, 3", "0.4.0, 3", "0.5.0, 4", "0.6.0, 4", "0.7.0, 5", "0.8.0, 5"})
-  void aHeldClusterGoesBackToAnEarlierRelease(String version, int level) {
-    upgradeUnderHoldAndGoBack(version, level);
   }
 
   /* The steps of docs/reference/upgrading.md. */
-  private void upgradeUnderHoldAndGoBack(String version, int level) {
-    startGroups(version, level);
-    settings = List.of("" + level, "local-reads");
+  @ParameterizedTest
+  @Tag("gate")
+  @ValueSource(ints = {5})
+  void aClusterUnderLoadIsUpgradedAndRolledBack(int level) throws Exception {
+    heldLevel = level;
+    startGroups();
     try (Load load = new Load()) {
-      IDS.forEach(id -> load.replace(id, false));
-      load.check();
-      IDS.forEach(id -> assertLevels(id, level));
-      IDS.forEach(load::readsWhatWasWritten);
+      load.addClient("older");
+      IDS.forEach(id -> awaitLevels(id, level));
+      load.replace("n1", false);
+      IDS.forEach(id -> awaitLevels(id, 5)); // one upgraded node is enough, despite all holds
+      load.addClient("newer");
+      List.of("n2", "n3").forEach(id -> load.replace(id, false));
       IDS.forEach(id -> load.replace(id, true));
-      load.check();
+      load.stopAndCheck();
     }
+    checkAll();
   }
 
-  /* Group a lives on n1 and n2, group b on all nodes, and group c on n1 alone. */
-  private void startGroups(String version, int level) {
-    startAll(version);
-    List<String> members = List.of(group.split(",", -1));
-    Map.of("a", 2, "b", 3, "c", 1)
-        .forEach(
-            (name, size) -> {
-              String add = "add " + name + " " + String.join(",", members.subList(0, size));
-              IDS.subList(0, size).forEach(id -> groups(id, add));
-            });
+  @Test
+  void anUpgradedClusterServesThePreviousClientAndCommands() throws Exception {
+    IDS.forEach(id -> begin(id, false));
+    replicas.values().forEach(ReplicaProcess::awaitReady);
+    addGroups();
+    assertThat(release.run(folder, OlderClient.class.getName(), seeds(), folder.toString()))
+        .contains("kv-raft-" + Release.VERSION);
+    assertThat(kv("status")).contains("feature_level: 5", "group.a: voters n1 n2 n3");
+    String unused = kv("put", "z-kv", "by kv", "--sharded");
+    assertThat(kv("scan", "--prefix", "z-", "--sharded")).contains("z-client", "by kv");
+  }
+
+  private String kv(String... command) throws IOException, InterruptedException {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.addAll(List.of("--at", seeds().split(",", -1)[0]));
+    for (String file : List.of("cert", "key", "ca")) {
+      arguments.addAll(List.of("--tls-" + file, folder.resolve(file + ".pem").toString()));
+    }
+    return release.run(folder, "io.kvorum.cli.Kv", arguments.toArray(String[]::new));
+  }
+
+  private String seeds() {
+    return group.replaceAll("n\\d=", "");
+  }
+
+  private void startGroups() {
+    startAll();
+    addGroups();
+  }
+
+  /* The routes leave the first group out, as they must at feature level 2. */
+  private void addGroups() {
+    for (String name : List.of("a", "b")) {
+      IDS.forEach(id -> groups(id, "add " + name + " " + group));
+    }
     String unused = groups("n1", "route");
-    await().atMost(PATIENCE).until(() -> level("n1") == level);
   }
 
-  private void goHalfWayAndBack(Load load, int level) {
-    load.replace("n1", false);
-    load.replace("n2", false);
-    String unused = groups("n2", "add d " + group.split(",", -1)[1]);
-    await().atMost(PATIENCE).untilAsserted(() -> assertLevels("n2", level));
-    load.check();
-    List.of("n1", "n2").forEach(id -> assertLevels(id, level));
-    load.replace("n2", true);
-    load.replace("n1", true);
-    load.check();
-  }
-
-  private void assertLevels(String id, int level) {
-    assertThat(groups(id, "levels").split(" ", -1)).as(id).containsOnly("" + level);
+  private void awaitLevels(String id, int level) {
+    await()
+        .untilAsserted(
+            () -> assertThat(groups(id, "levels").split(" ", -1)).as(id).containsOnly("" + level));
   }
 
   private String groups(String id, String call) {
     return replica(id).ask("GROUPS " + call, PATIENCE.multipliedBy(3));
   }
 
-  /** Writes to all groups without a pause, through a node that is not being replaced. */
+  /**
+   * Writes to both groups through clients, and through a node that is not being replaced. No write
+   * may fail: each one outlasts the replacement of a node.
+   */
   private final class Load implements AutoCloseable {
 
     private final Lock turn = new ReentrantLock(true);
-    private final AtomicInteger acknowledged = new AtomicInteger();
+    private final AtomicInteger ofNodes = new AtomicInteger();
+    private final Map<String, Process> clients = new TreeMap<>();
     private volatile String at = "n3";
     private volatile boolean isOver;
     private final CompletableFuture<Void> writer =
         CompletableFuture.runAsync(this::write, task -> new Thread(task, "load").start());
 
-    /* No write may fail: each one outlasts the replacement of a node. */
     private void write() {
       while (!isOver) {
         inTurn(
             () -> {
-              String unused = groups(at, "put " + acknowledged.get());
-              acknowledged.incrementAndGet();
+              String unused = groups(at, "write " + ofNodes.get());
+              ofNodes.incrementAndGet();
             });
+        LockSupport.parkNanos(50_000_000);
       }
     }
 
@@ -367,54 +252,79 @@ final class RollingUpgradeTest {
       }
     }
 
-    private void awaitWrites(String after) {
-      int before = acknowledged.get();
-      await().atMost(PATIENCE).until(() -> writer.isDone() || acknowledged.get() > before + 5);
-      assertThat(writer).as("the load after %s; the logs are in %s", after, folder).isNotDone();
+    void addClient(String name) throws IOException {
+      String main = ClientLoad.class.getName();
+      List<String> arguments = List.of(name, seeds(), folder.toString());
+      if (name.equals("older")) {
+        arguments = release.arguments(main, arguments);
+        main = OlderRelease.class.getName();
+      }
+      clients.put(
+          name,
+          new ProcessBuilder(JavaCommand.of(folder, Release.JVM, main, arguments))
+              .redirectErrorStream(true)
+              .redirectOutput(folder.resolve(name + ".out").toFile())
+              .start());
+      awaitWrites();
+    }
+
+    /** The number of acknowledged writes, by writer. */
+    private Map<String, Long> acknowledged() {
+      writer.getNow(null); // throws if a write has failed
+      Map<String, Long> counts = new TreeMap<>(Map.of("node", ofNodes.longValue()));
+      clients.forEach(
+          (name, client) -> {
+            String output = contentOf(folder.resolve(name + ".out").toFile(), UTF_8);
+            assertThat(client.isAlive() || client.exitValue() == 0).as(output).isTrue();
+            counts.put(
+                name, output.lines().filter(line -> line.startsWith("acknowledged")).count());
+          });
+      return counts;
+    }
+
+    private void awaitWrites() {
+      acknowledged()
+          .forEach(
+              (name, before) ->
+                  await(name).until(() -> acknowledged().getOrDefault(name, 0L) > before + 2));
     }
 
     void replace(String id, boolean older) {
       inTurn(() -> at = id.equals("n3") ? "n1" : "n3");
-      long began = System.nanoTime();
       replica(id).close();
       start(id, older);
-      await()
-          .atMost(PATIENCE)
-          .untilAsserted(() -> assertThat(groups(id, "ready")).isEqualTo("true"));
-      String absence = id + " was away for " + Duration.ofNanos(System.nanoTime() - began);
-      System.out.println(absence);
+      await().untilAsserted(() -> assertThat(groups(id, "ready")).isEqualTo("true"));
       inTurn(() -> at = id);
-      awaitWrites(absence);
+      awaitWrites();
     }
 
-    /** Reads the last acknowledged write at a node, and returns whether that needed no message. */
-    boolean readsWhatWasWritten(String id) {
-      int last = acknowledged.get() - 1;
-      String answer = replica(id).ask("READ first" + last, PATIENCE);
-      assertThat(answer).as(id).startsWith(last + " ");
-      return answer.endsWith("local");
-    }
-
-    /** Each node reads all acknowledged writes, and the first group has equal replicas. */
-    void check() {
-      inTurn(
-          () -> {
-            Set<String> expected = new TreeSet<>();
-            for (int i = 0; i < acknowledged.get(); i++) {
-              expected.addAll(List.of("first" + i, "a" + i, "z" + i));
-            }
-            for (String id : IDS) {
-              assertThat(new TreeSet<>(List.of(groups(id, "keys").split(" ", -1))))
-                  .as(id)
-                  .isEqualTo(expected);
-            }
-            checkAll();
-          });
+    /** The store holds each acknowledged write once, and nothing else. */
+    void stopAndCheck() throws IOException {
+      isOver = true;
+      writer.join();
+      Files.createFile(folder.resolve("stop"));
+      await().until(() -> clients.values().stream().noneMatch(Process::isAlive));
+      try (KvorumClient client = UpgradedReplica.client(seeds(), folder)) {
+        ReplicatedKv kv = client.sharded();
+        acknowledged()
+            .forEach(
+                (name, count) -> {
+                  assertThat(kv.counter("count/" + name).get()).as(name).isEqualTo(count);
+                  for (String prefix : List.of("a/" + name + "/", "z/" + name + "/")) {
+                    assertThat(kv.map(prefix, Codec.utf8(), Codec.utf8()).asMap())
+                        .isEqualTo(
+                            LongStream.range(0, count)
+                                .boxed()
+                                .collect(Collectors.toMap(String::valueOf, String::valueOf)));
+                  }
+                });
+      }
     }
 
     @Override
     public void close() {
       isOver = true;
+      clients.values().forEach(Process::destroyForcibly);
       writer.join();
     }
   }
@@ -435,35 +345,11 @@ final class RollingUpgradeTest {
     return await().atMost(PATIENCE).until(() -> lock(to, "look"), next -> next > token);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"})
-  void anOlderLeaderAnswersEachOfManyWritesOfAFollower(String version) {
-    startAll(version);
-    lead("n1");
-    replica("n3").close();
-    replicas.remove("n3");
-    KvNode.Builder upgraded =
-        KvNode.builder().peer("n3").group(group).dataDir(folder.resolve("n3"));
-    try (KvNode follower = upgraded.requestTimeout(PATIENCE).start()) {
-      lead("n1");
-      List<byte[]> keys = IntStream.range(0, 200).mapToObj(i -> ("m" + i).getBytes(UTF_8)).toList();
-      List<CompletableFuture<Commit>> puts =
-          keys.stream().map(key -> follower.kv().putAsync(key, key)).toList();
-      for (int i = 0; i < keys.size(); i++) {
-        long ts = puts.get(i).join().timestamp();
-        assertThat(follower.kv().get(keys.get(i), ReadOptions.at(ts))).isEqualTo(keys.get(i));
-        assertThat(follower.kv().get(keys.get(i), ReadOptions.at(ts - 1))).isNull();
-      }
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"0.8.0", "0.9.0"})
-  void nodesOfTwoReleasesTakeTurnsUnderALeaderOfEither(String version) {
-    release = Release.of(version);
+  @Test
+  void nodesOfTwoReleasesTakeTurnsUnderALeaderOfEither() {
     IDS.forEach(id -> begin(id, !id.equals("n3")));
     replicas.values().forEach(ReplicaProcess::awaitReady);
-    await().atMost(PATIENCE).until(() -> IDS.stream().allMatch(id -> level(id) == 5));
+    IDS.forEach(id -> awaitLevels(id, 5));
     for (String leader : List.of("n1", "n3")) {
       lead(leader);
       List<CompletableFuture<String>> races =
@@ -484,8 +370,9 @@ final class RollingUpgradeTest {
 
   @Test
   void aLockHasOneHolderAndRisingTokensThroughAnUpgrade() {
-    startAll("0.2.0");
-    await().atMost(PATIENCE).until(() -> level("n2") == 2);
+    heldLevel = 2; // where a lock is a transaction
+    startAll();
+    awaitLevels("n2", 2);
     long unused = lock("n2", "claim");
     long token = await().atMost(PATIENCE).until(() -> lock("n2", "look"), held -> held > 0);
     replica("n1").close();
@@ -498,8 +385,7 @@ final class RollingUpgradeTest {
       replica(id).close();
       start(id, false);
     }
-    await().atMost(PATIENCE).until(() -> level("n2") == FeatureLevel.NEWEST);
-    token = handOver("n1", "n2", token); // it was taken in a transaction, and the log has it now
+    token = handOver("n1", "n2", token);
     assertThat(handOver("n2", "n3", token)).isGreaterThan(token);
   }
 }

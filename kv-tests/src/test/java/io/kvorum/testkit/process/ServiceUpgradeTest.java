@@ -36,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1200)
 final class ServiceUpgradeTest {
 
-  private static final String PREVIOUS = "0.9.0";
   private static final List<String> IDS = List.of("n1", "n2", "n3");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -124,7 +123,7 @@ final class ServiceUpgradeTest {
               folder.toString(),
               s3.endpoint());
       if (isOlder) {
-        arguments = Release.of(PREVIOUS).arguments(main, arguments);
+        arguments = Release.previous().arguments(main, arguments);
         main = OlderRelease.class.getName();
       }
       process = ReplicaProcess.start(new ReplicaSpec(id, folder, Release.JVM, main, arguments));
@@ -137,7 +136,7 @@ final class ServiceUpgradeTest {
     void open() {
       process.awaitReady();
       await().atMost(PATIENCE).until(() -> ask("IS-READY"), "yes"::equals);
-      assertThat(ask("OPEN " + run).contains("kv-records-" + PREVIOUS)).isEqualTo(isOlder);
+      assertThat(ask("OPEN " + run).contains("kv-records-" + Release.VERSION)).isEqualTo(isOlder);
       await().atMost(PATIENCE).until(() -> Integer.parseInt(ask("SHOP count")) > 2);
     }
 
