@@ -555,10 +555,10 @@ public final class Table<K, R extends Record> {
      * Declares that a field had another name in earlier versions. Stored rows keep the first name,
      * and neither name can be given to another field.
      *
-     * <p>Since 0.9, this also corrects a version that has added {@code to} by mistake, if no index
-     * has that field and no row has another value than its default. {@code open} reads all rows to
-     * check that. Instances of the mistaken version cannot write meanwhile, nor after a successful
-     * check until they open the table again.
+     * <p>This also corrects a version that has added {@code to} by mistake, if no index has that
+     * field and no row has another value than its default. {@code open} reads all rows to check
+     * that. Instances of the mistaken version cannot write meanwhile, nor after a successful check
+     * until they open the table again.
      */
     public Builder<K, R> renamed(String from, String to) {
       binder.renamed(from, to);
@@ -589,15 +589,15 @@ public final class Table<K, R extends Record> {
      * <p>Returns when the declared indexes are ready. A new index is built in small transactions
      * while other processes use the table, so the call takes time in proportion to the rows. If it
      * fails or the process dies, the next open continues the build. If the record's constructor
-     * computes an indexed value, the build writes it into rows that lack one. It also replaces a
-     * text that differs only in letter case or outer spaces, and any text under a unique index.
-     * Other rows are indexed by their stored values, and a warning counts them.
+     * computes an indexed value, the build writes it into rows that lack one. It overwrites no
+     * value.
      *
      * @param wait how long to wait for the store's first answer, as when the other nodes are still
      *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}
      * @throws SchemaException if the record, the key or an index does not fit the stored schema
      * @throws DuplicateKeyException if the rows violate a new unique index, which is then dropped
-     * @throws InvalidArgumentException if a field has an unsupported type, or does not exist
+     * @throws InvalidArgumentException if a field has an unsupported type, or does not exist; or if
+     *     the constructor changes a stored value that a new index covers, which is then dropped
      * @throws UpgradeIncompleteException if a node's release is too old for a new index
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {

@@ -9,13 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
-import io.kvorum.records.internal.table.RenameCorrection;
 import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.records.Instances.Setup;
 import io.kvorum.testkit.simulation.Simulated;
@@ -27,9 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.slf4j.LoggerFactory;
 
-/** A version has renamed an added field without declaring that, and the next one corrects it. */
+/** A version has declared a renamed field as a new one, and the next one corrects it. */
 @Tag("slow")
 @Simulated
 class MistakenRenameTest {
@@ -57,7 +52,7 @@ class MistakenRenameTest {
   /** Row 1 has 500 points, and the returned version reads 0. */
   private static Table<Integer, Credit> makeMistake(ReplicatedKv kv) {
     old().open(kv).insert(new Points(1, 500));
-    Table<Integer, Credit> wrong = mistaken().open(kv);
+    Table<Integer, Credit> wrong = mistaken().removed("points", 0).open(kv);
     wrong.insert(new Credit(2, 0));
     assertThat(wrong.get(1).credit()).isZero();
     return wrong;
@@ -208,7 +203,7 @@ class MistakenRenameTest {
     try (Instances all = new Instances(Setup.NODES)) {
       ReplicatedKv kv = all.kv(0);
       Table<Integer, Old> v1 = table(Old.class).open(kv);
-      Table<Integer, New> wrong = table(New.class).open(kv);
+      Table<Integer, New> wrong = table(New.class).removed("carts.note", null).open(kv);
       v1.put(new Old(1, Map.of("a", List.of(new Line("x", Optional.of("red"))))));
       wrong.put(new New(2, Map.of("a", List.of(new Item("y", Optional.of("blue"))))));
       var right = table(New.class).renamed("carts.note", "carts.remark");
@@ -221,34 +216,5 @@ class MistakenRenameTest {
       assertThatThrownBy(() -> wrong.remove(1)).isInstanceOf(SchemaException.class);
       v3.put(new New(1, Map.of("a", List.of(new Item("z", Optional.empty())))));
     }
-  }
-
-  @Test
-  void onlyTheFirstOpenOfWhatLooksLikeARenameWarns() {
-    record Text(int id, Optional<String> note) {}
-    record Both(int id, int points, int credit, int stars) {}
-    record Bonus(int id, int bonus) {}
-    ListAppender<ILoggingEvent> lines = new ListAppender<>();
-    Logger logger = (Logger) LoggerFactory.getLogger(RenameCorrection.class);
-    lines.start();
-    logger.addAppender(lines);
-    try (Instances all = new Instances(Setup.NODES)) {
-      ReplicatedKv kv = all.kv(0);
-      makeMistake(kv);
-      mistaken().open(kv);
-      old().open(kv);
-      table(Text.class).open(kv);
-      table(Both.class).added("stars", 0).open(kv);
-      var bonus = table(Bonus.class).added("bonus", 0);
-      List.of("points", "credit", "stars").forEach(field -> bonus.removed(field, 0));
-      bonus.open(kv);
-    } finally {
-      logger.detachAppender(lines);
-    }
-    assertThat(lines.list)
-        .map(ILoggingEvent::getFormattedMessage)
-        .singleElement()
-        .asString()
-        .contains("renamed(\"points\", \"credit\")");
   }
 }

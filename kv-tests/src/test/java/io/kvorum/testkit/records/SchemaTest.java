@@ -97,6 +97,61 @@ class SchemaTest {
     assertThat(kv.scan(KeyRange.all(), 100)).isEqualTo(before);
   }
 
+  record Guest(String id, Optional<String> allergy) {}
+
+  record RenamedGuest(String id, Optional<String> allergies) {}
+
+  @Test
+  void anUndeclaredRenameOfAFieldWithADefaultIsRefused() {
+    record Party(String id, List<Guest> guests) {}
+    record RenamedParty(String id, List<RenamedGuest> guests) {}
+    record Plain(String id, String allergies) {}
+    table(Guest.class).open(kv).insert(new Guest("a", Optional.of("nuts")));
+    Table.builder("p", Party.class, "id", String.class).open(kv);
+    WorkQueue.builder("q", Guest.class).open(kv);
+
+    refused(table(RenamedGuest.class), "renamed(\"allergy\", \"allergies\")");
+    refused(table(Plain.class).added("allergies", ""), "declare allergy as removed");
+    refused(
+        Table.builder("p", RenamedParty.class, "id", String.class),
+        "renamed(\"guests.allergy\", \"guests.allergies\")");
+    assertThatThrownBy(() -> WorkQueue.builder("q", RenamedGuest.class).open(kv))
+        .isInstanceOf(SchemaException.class)
+        .hasMessageContaining("renamed(\"allergy\", \"allergies\")");
+
+    assertThat(table(RenamedGuest.class).renamed("allergy", "allergies").open(kv).get("a"))
+        .isEqualTo(new RenamedGuest("a", Optional.of("nuts")));
+  }
+
+  @Test
+  void otherChangesOfOptionalFieldsAreNotTakenForARename() {
+    record Both(String id, Optional<String> allergy, Optional<String> seat) {}
+    record OtherType(String id, Optional<Integer> age) {}
+    table(Guest.class).open(kv).insert(new Guest("a", Optional.of("nuts")));
+    table(Both.class).open(kv);
+    table(OtherType.class).open(kv);
+    table(RenamedGuest.class).removed("allergy", null).removed("seat", null).open(kv);
+
+    assertThat(table(RenamedGuest.class).open(kv).get("a").allergies()).isEmpty();
+    assertThat(table(Guest.class).open(kv).get("a").allergy()).contains("nuts");
+  }
+
+  @Test
+  void aDecimalWithAnyExponentIsReadBack() {
+    record Price(String id, BigDecimal amount, Map<BigDecimal, Boolean> asKey) {}
+    Table<String, Price> prices = table(Price.class).open(kv);
+    for (int scale : new int[] {Integer.MIN_VALUE, -Integer.MAX_VALUE, Integer.MAX_VALUE}) {
+      for (String digits : List.of("0", "1", "10", "-123456789012345678901234567890")) {
+        BigDecimal amount = new BigDecimal(new BigInteger(digits), scale);
+        Price price = new Price("a", amount, Map.of(amount, true));
+
+        prices.put(price);
+
+        assertThat(prices.get("a")).isEqualTo(price);
+      }
+    }
+  }
+
   enum Size {
     SMALL,
     LARGE

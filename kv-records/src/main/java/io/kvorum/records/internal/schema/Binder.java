@@ -33,9 +33,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Binder {
 
-  /** A field that a bind has added to a record whose class lacks a stored field of that type. */
-  public record Swap(String gone, String come) {}
-
   private final String name;
   private final Class<?> rowType;
 
@@ -48,7 +45,6 @@ public final class Binder {
   private final Set<String> unusedPaths = new TreeSet<>();
   private final Set<Class<?>> enclosing = new HashSet<>();
   private final List<String> storedPath = new ArrayList<>();
-  private final List<Swap> swaps = new ArrayList<>();
   private @Nullable Consumer<MistakenField> onMistake;
 
   public Binder(String name, Class<?> rowType) {
@@ -98,7 +94,6 @@ public final class Binder {
     this.onMistake = onMistake;
     enclosing.clear();
     storedPath.clear();
-    swaps.clear();
     Stream.of(added, removed, formerNames).forEach(paths -> unusedPaths.addAll(paths.keySet()));
     Binding.OfRecord binding = bindRecord(rowType, shape, "");
     if (!unusedPaths.isEmpty()) {
@@ -106,11 +101,6 @@ public final class Binder {
           rowType.getName() + " has no field " + String.join(", ", unusedPaths));
     }
     return binding;
-  }
-
-  /** What the last bind has found that looks like a rename without its declaration. */
-  public List<Swap> swaps() {
-    return List.copyOf(swaps);
   }
 
   private Binding bindBelow(String step, Type type, Shape shape, String path) {
@@ -209,8 +199,11 @@ public final class Binder {
           .filter(old -> !fields.containsKey(old) && !gone.contains(old))
           .filter(old -> shape.field(old).javaType().equals(javaType))
           .findFirst()
-          .map(old -> new Swap(prefix + shape.newestName(List.of(old)), prefix + field.name()))
-          .ifPresent(swaps::add);
+          .map(old -> prefix + shape.newestName(List.of(old)))
+          .ifPresent(
+              old -> {
+                throw undeclaredRename(old, prefix + field.name());
+              });
     }
     enclosing.remove(type);
     return new Binding.OfRecord(constructor, List.copyOf(fields.values()), shape, prefix, gone);
@@ -384,6 +377,20 @@ public final class Binder {
               + scalar.type().getSimpleName()
               + " has no such constant; keep the old constants when you add new ones");
     }
+  }
+
+  private SchemaException undeclaredRename(String gone, String come) {
+    return refusal(
+        come,
+        "is new, and the record lacks the stored field "
+            + gone
+            + " of the same type. To keep the stored values, declare renamed(\""
+            + gone
+            + "\", \""
+            + come
+            + "\"); otherwise declare "
+            + gone
+            + " as removed");
   }
 
   private SchemaException refusal(String path, String problem) {

@@ -68,20 +68,9 @@ public record IndexedField(List<String> path, boolean isLower) {
     Shape element = rowShape.at(path.subList(0, at + 1));
     List<@Nullable Object> values = new ArrayList<>();
     for (Object each : collection == null ? List.of() : Json.array(collection)) {
-      values.add(valueInElement(element, each));
+      values.add(follow(element, each, at + 1, path.size()));
     }
     return values;
-  }
-
-  /** The value in one element of this field's list or set. */
-  public @Nullable Object valueInElement(Shape elementShape, @Nullable Object element) {
-    return follow(elementShape, element, path.indexOf(Shape.ELEMENTS) + 1, path.size());
-  }
-
-  /** Whether two values of this field, which has this shape, give the same entry. */
-  public boolean indexesAlike(Shape shape, Object one, Object other) {
-    Scalar<?> type = requireNonNull(Scalar.named(requireNonNull(shape.type)));
-    return Arrays.equals(sortKey(type, one), sortKey(type, other));
   }
 
   /** The value in a row, for a field without elements. */

@@ -11,6 +11,7 @@ import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +28,7 @@ final class BuildCheck {
 
   /*
    * A scan finds suspects: a damaged row, one beyond the limits, or two whose exclusive entries have
-   * the same fingerprint. The scan has no snapshot, and cannot tell whether another index refuses a
-   * computed value. So the verdict is that of a real step on the suspects, which is never committed.
+   * the same fingerprint. The scan has no snapshot. So the verdict is that of a real step on the suspects, which is never committed.
    */
 
   private final RowStore table;
@@ -100,25 +100,28 @@ final class BuildCheck {
     return index.equals(schema.indexes.get(index.name()));
   }
 
-  /** The entries that the build would give a row. */
-  private Set<Index.Entry> entriesOf(Schema schema, KeyValue row) {
+  /** The entries that the build would give a row. A filled gap may change any index. */
+  private List<Index.Entry> entriesOf(Schema schema, KeyValue row) {
     byte[] primaryKey = table.primaryKey(row.key());
-    Set<Index.Entry> entries =
-        row.isLarge() ? null : IndexEntries.of(schema, index, primaryKey, row.value()).orElse(null);
-    if (entries != null) {
-      entries =
-          new ComputedFields(schema, index, codec)
-              .mismatchOf(Json.parse(row.value()), entries, primaryKey)
-              .map(ComputedFields.Mismatch::replacement)
-              .map(replacement -> index.entriesOf(schema.row, replacement, primaryKey))
-              .filter(computed -> Index.excess(computed, primaryKey).isEmpty())
-              .orElse(entries);
-    }
-    if (entries == null || Index.excess(entries, primaryKey).isPresent()) {
+    if (row.isLarge() || IndexEntries.of(schema, index, primaryKey, row.value()).isEmpty()) {
       rehearse(List.of(row.key()));
-      return Set.of();
+      return List.of();
     }
-    return entries;
+    Map<String, Object> stored = Json.parse(row.value());
+    Map<String, Object> filled =
+        new ComputedFields(schema, index, codec).filled(stored, primaryKey);
+    List<Index.Entry> all = new ArrayList<>();
+    for (Index any : schema.indexes.values()) {
+      Set<Index.Entry> entries =
+          IndexEntries.of(schema, any, primaryKey, () -> filled == null ? stored : filled)
+              .orElse(null);
+      if (entries == null || Index.excess(entries, primaryKey).isPresent()) {
+        rehearse(List.of(row.key()));
+        return List.of();
+      }
+      all.addAll(entries);
+    }
+    return all;
   }
 
   private void rehearse(List<byte[]> rowKeys) {

@@ -2,11 +2,9 @@
 package io.kvorum.records.internal.table;
 
 import io.kvorum.api.CodecException;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.TransactionInternals;
-import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
@@ -15,7 +13,6 @@ import io.kvorum.records.internal.schema.Schema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** Gives rows their entries in a new index, in one run of a transaction. */
@@ -37,7 +34,6 @@ final class BuildStep {
   private final List<Set<Index.Entry>> entries = new ArrayList<>();
   private boolean wantsToChangeRows;
   private long bytes;
-  private int mismatches;
 
   BuildStep(
       RowStore table,
@@ -68,14 +64,7 @@ final class BuildStep {
     return wantsToChangeRows;
   }
 
-  /**
-   * How many of the added rows get other entries than those of the values that they are read with.
-   */
-  int mismatches() {
-    return mismatches;
-  }
-
-  /** Stores the computed values of a row, and notes its entries. False if that is not allowed. */
+  /** Fills the gaps of a row, and notes its entries. False if that is not allowed. */
   boolean add(KeyValue row) {
     byte[] primaryKey = table.primaryKey(row.key());
     Map<String, Object> stored;
@@ -86,12 +75,12 @@ final class BuildStep {
     } catch (RuntimeException e) {
       throw new CodecException("value", row.key(), e);
     }
-    ComputedFields.Mismatch mismatch = computed.mismatchOf(stored, needed, primaryKey).orElse(null);
-    Map<String, Object> replacement = mismatch == null ? null : mismatch.replacement();
+    Map<String, Object> replacement = computed.filled(stored, primaryKey);
     if (replacement != null && !mayChangeRows) {
       wantsToChangeRows = true;
       return false;
-    } else if (replacement != null && tryReplace(primaryKey, replacement)) {
+    } else if (replacement != null) {
+      table.read(tx, primaryKey).write((shape, old) -> replacement, RowStore.Expiry.KEPT);
       needed = index.entriesOf(schema.row, replacement, primaryKey);
       bytes += Json.heapOf(replacement);
       for (Index any : schema.indexes.values()) {
@@ -101,7 +90,6 @@ final class BuildStep {
     }
     table.checkLimits(index, Index.excess(needed, primaryKey), primaryKey);
     count(needed, primaryKey);
-    mismatches += mismatch == null || mismatch.asRead().equals(needed) ? 0 : 1;
     rowKeys.add(row.key());
     entries.add(needed);
     return true;
@@ -134,20 +122,6 @@ final class BuildStep {
           tx.put(entry.key(), primaryKey);
         }
       }
-    }
-  }
-
-  /* Only a duplicate in the new index ends the build. After another refusal, the row is unchanged. */
-  private boolean tryReplace(byte[] primaryKey, Map<String, Object> tree) {
-    try {
-      return table.read(tx, primaryKey).write((shape, old) -> tree, RowStore.Expiry.KEPT);
-    } catch (DuplicateKeyException duplicate) {
-      if (duplicate.index().equals(Optional.of(index.name()))) {
-        throw duplicate;
-      }
-      return false;
-    } catch (InvalidArgumentException | CodecException tooLongOrDamaged) {
-      return false;
     }
   }
 

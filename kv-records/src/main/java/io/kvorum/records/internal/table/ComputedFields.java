@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.records.SchemaException;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.Index;
@@ -14,45 +18,52 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the rows that a record's constructor reads with other indexed values than they store. Other
- * versions and the tools compute entries from the stored values, so a build can index a computed
- * value only by storing it. {@link IndexedValueEdit} says which values it may store.
+ * Handles the rows that a record's constructor reads with other indexed values than they store.
+ * Other versions and the tools compute entries from the stored values, so a build can index a
+ * computed value only by storing it. It stores one only in a gap: in place of a value that is
+ * absent, null, the default or an empty collection.
  */
 record ComputedFields(Schema schema, Index index, RowCodec<?> codec) {
 
   /**
-   * A row that this version reads with other indexed values.
+   * Returns the row with its gaps filled; null if it needs no change.
    *
-   * @param asRead the entries of those values
-   * @param replacement the tree to store, if the row may change. It has the same key, and this
-   *     version reads it as the same record
+   * @throws InvalidArgumentException if the index would miss the row even then
    */
-  record Mismatch(Set<Index.Entry> asRead, @Nullable Map<String, Object> replacement) {}
-
-  /** Empty if the row has these entries also as this version reads it, or if it cannot read it. */
-  Optional<Mismatch> mismatchOf(
-      Map<String, Object> stored, Set<Index.Entry> entries, byte[] primaryKey) {
+  @Nullable Map<String, Object> filled(Map<String, Object> stored, byte[] primaryKey) {
     Map<String, Object> read;
-    Set<Index.Entry> asRead;
     try {
       Object row = codec.decode(stored);
       if (keepsIndexedFields(row, stored)) {
-        return Optional.empty();
+        return null;
       }
       read = Json.object(codec.binding().encode(row));
-      asRead = index.entriesOf(schema.row, read, primaryKey);
     } catch (RuntimeException unreadable) {
-      return Optional.empty(); // this version sees no values at all, so the stored ones count
+      return null; // this version sees no values at all, so the stored ones count
     }
-    return asRead.equals(entries)
-        ? Optional.empty()
-        : Optional.of(new Mismatch(asRead, replacementOf(stored, read)));
+    if (indexesAlike(index, stored, read, primaryKey)) {
+      return null;
+    }
+    Map<String, Object> computed =
+        codec.rewrite(read, schema.row, null); // with all versions' fields
+    Map<String, Object> tree = stored;
+    for (IndexedField field : index.fields()) {
+      Index alone = new Index(schema.name, index.name(), index.id(), List.of(field), false, false);
+      if (!indexesAlike(alone, stored, read, primaryKey)) {
+        tree = Json.object(fill(schema.row, field.path(), tree, computed));
+        if (!indexesAlike(alone, tree, read, primaryKey)) {
+          throw refusal(field, stored);
+        }
+      }
+    }
+    String key = schema.keyField();
+    if (!Objects.equals(tree.get(key), stored.get(key)) || !readsAs(tree, read)) {
+      throw refusal(index.fields().get(0), stored);
+    }
+    return tree;
   }
 
   /* The usual case, without encoding the other fields or any entry. */
@@ -70,102 +81,64 @@ record ComputedFields(Schema schema, Index index, RowCodec<?> codec) {
     return true;
   }
 
-  private @Nullable Map<String, Object> replacementOf(
-      Map<String, Object> stored, Map<String, Object> read) {
-    Map<String, Object> computed;
+  private boolean indexesAlike(
+      Index in, Map<String, Object> one, Map<String, Object> other, byte[] primaryKey) {
+    return in.entriesOf(schema.row, one, primaryKey)
+        .equals(in.entriesOf(schema.row, other, primaryKey));
+  }
+
+  /** Copies the computed value at a path into a gap on that path. Changes no argument. */
+  private static @Nullable Object fill(
+      Shape shape, List<String> path, @Nullable Object stored, @Nullable Object computed) {
+    if (stored == null || stored.equals(shape.defaultValue) || stored.equals(List.of())) {
+      return computed;
+    } else if (path.isEmpty() || computed == null) {
+      return stored;
+    }
+    String step = path.get(0);
+    Shape inner = requireNonNull(shape.child(step));
+    List<String> rest = path.subList(1, path.size());
+    if (step.equals(Shape.ELEMENTS)) {
+      List<@Nullable Object> elements = new ArrayList<>(Json.array(stored));
+      List<?> others = Json.array(computed);
+      for (int i = 0; elements.size() == others.size() && i < others.size(); i++) {
+        elements.set(i, fill(inner, rest, elements.get(i), others.get(i)));
+      }
+      return elements;
+    }
+    Map<String, Object> record = new LinkedHashMap<>(Json.object(stored));
+    record.put(
+        step, fill(inner, rest, shape.valueOf(step, record), Json.object(computed).get(step)));
+    return record;
+  }
+
+  private boolean readsAs(Map<String, Object> tree, Map<String, Object> read) {
     try {
-      computed = codec.rewrite(read, schema.row, stored);
-    } catch (SchemaException losesUnknownField) {
-      return null;
-    }
-    Object tree = stored;
-    boolean fillsGap = false;
-    for (IndexedField field : index.fields()) {
-      IndexedValueEdit edit = new IndexedValueEdit(field, index.isUnique());
-      tree = edit.apply(schema.row, tree, computed);
-      fillsGap |= edit.hasFilledGap();
-    }
-    Predicate<@Nullable Object> readsTheSame = other -> readsAs(other, read);
-    if (!readsTheSame.test(tree)) {
-      if (!fillsGap || !readsTheSame.test(computed)) {
-        return null;
-      }
-      tree = withFewestChanges(tree, computed, readsTheSame); // the constructor has moved a value
-    }
-    Map<String, Object> replacement = Json.object(tree);
-    String key = schema.keyField();
-    return replacement.equals(stored)
-            || !Objects.equals(replacement.get(key), stored.get(key))
-            || losesValue(schema.row, stored, replacement)
-        ? null
-        : replacement;
-  }
-
-  /**
-   * Takes from an acceptable tree only the parts without which the wanted one is not acceptable.
-   */
-  private static @Nullable Object withFewestChanges(
-      @Nullable Object wanted,
-      @Nullable Object acceptable,
-      Predicate<@Nullable Object> isAcceptable) {
-    if (Objects.equals(wanted, acceptable) || isAcceptable.test(wanted)) {
-      return wanted;
-    } else if (wanted instanceof Map<?, ?> && acceptable instanceof Map<?, ?>) {
-      Map<String, Object> parts = new LinkedHashMap<>(Json.object(acceptable));
-      for (Map.Entry<String, Object> field : Json.object(wanted).entrySet()) {
-        String name = field.getKey();
-        Predicate<@Nullable Object> fits =
-            part -> {
-              parts.put(name, part);
-              return isAcceptable.test(parts);
-            };
-        if (parts.containsKey(name)) {
-          parts.put(name, withFewestChanges(field.getValue(), parts.get(name), fits));
-        } else if (!fits.test(field.getValue())) {
-          parts.remove(name);
-        }
-      }
-      return parts;
-    } else if (wanted instanceof List<?> old
-        && acceptable instanceof List<?> next
-        && old.size() == next.size()) {
-      List<@Nullable Object> parts = new ArrayList<>(next);
-      for (int i = 0; i < parts.size(); i++) {
-        int at = i;
-        Predicate<@Nullable Object> fits =
-            part -> {
-              parts.set(at, part);
-              return isAcceptable.test(parts);
-            };
-        parts.set(at, withFewestChanges(old.get(at), next.get(at), fits));
-      }
-      return parts;
-    }
-    return acceptable;
-  }
-
-  /*
-   * A constructor that stamps the time looks constant within one tick of its clock, and the row has
-   * the only record of the earlier time. So of single values, only texts and gaps are replaced.
-   */
-  private static boolean losesValue(Shape shape, @Nullable Object stored, @Nullable Object next) {
-    if (stored == null
-        || stored.equals(next)
-        || stored.equals(shape.defaultValue)
-        || shape.element != null) {
-      return false;
-    } else if (stored instanceof Map<?, ?> before && next instanceof Map<?, ?> after) {
-      return shape.fields.keySet().stream()
-          .anyMatch(name -> losesValue(shape.field(name), before.get(name), after.get(name)));
-    }
-    return !"String".equals(shape.type);
-  }
-
-  private boolean readsAs(@Nullable Object tree, Map<String, Object> read) {
-    try {
-      return read.equals(codec.binding().encode(codec.decode(Json.object(tree))));
+      return read.equals(codec.binding().encode(codec.decode(tree)));
     } catch (RuntimeException refusedByConstructor) {
       return false;
     }
+  }
+
+  /* The id of an index is never used again, so no backfill with this name is complete. */
+  private InvalidArgumentException refusal(IndexedField field, Map<String, Object> stored) {
+    Object key = stored.get(schema.keyField());
+    return new InvalidArgumentException(
+        "index \""
+            + index.name()
+            + "\" of table \""
+            + schema.name
+            + "\" would miss row "
+            + KeyText.of(String.valueOf(key).getBytes(UTF_8))
+            + ": the constructor of "
+            + codec.type().getSimpleName()
+            + " changes the stored value of "
+            + field.describe(schema.row)
+            + ". To overwrite such values, open the table without this index, and call"
+            + " table.backfill(\"store-"
+            + index.id()
+            + "\", (tx, row) -> table.in(tx).update(row."
+            + schema.row.newestName(List.of(schema.keyField()))
+            + "(), same -> same)). To keep them, index lower() or an added field");
   }
 }

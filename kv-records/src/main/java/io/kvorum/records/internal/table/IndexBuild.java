@@ -75,8 +75,6 @@ final class IndexBuild {
   private final StepLoop loop;
   private boolean mayChangeRows;
   private long rowsDone;
-  private long mismatches;
-  private boolean hasSeenAllRows;
 
   IndexBuild(RowStore table, Index index, RowCodec<?> codec) {
     this.table = table;
@@ -91,34 +89,21 @@ final class IndexBuild {
   /** Returns when the index is ready. */
   void run() {
     Outcome last = startingAt(loop.read(() -> table.kv.get(index.progressKey())));
-    hasSeenAllRows = last.progress() == null;
     while (!last.rest().isEmpty()) {
       Outcome before = last;
       Listed listed = loop.read(() -> list(before.rest()));
       last = loop.commit((tx, room) -> step(tx, room, before.progress(), listed));
       BuildStep step = last.step();
       if (step == null) {
-        hasSeenAllRows = false;
         continue;
       }
       rowsDone += step.rows();
-      mismatches += step.mismatches();
       if (step.wantsToChangeRows()) {
         new BuildCheck(table, index, codec).run(rows);
         mayChangeRows = true;
       }
     }
     loop.finished();
-  }
-
-  /** The sum of {@link BuildStep#mismatches}. */
-  long mismatches() {
-    return mismatches;
-  }
-
-  /** False if other processes have made steps, too. */
-  boolean hasSeenAllRows() {
-    return hasSeenAllRows;
   }
 
   private Outcome startingAt(byte @Nullable [] progress) {

@@ -12,20 +12,15 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.DuplicateKeyException;
-import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.DeclaredIndex;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
 import java.util.List;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Builds and drops the indexes of a table while other processes write to it. */
 public final class IndexBuilder {
-
-  private static final Logger LOG = LoggerFactory.getLogger(IndexBuilder.class);
 
   private static final int DELETED_ENTRIES = 250;
   private static final int DELETED_BYTES = 1 << 20;
@@ -45,32 +40,13 @@ public final class IndexBuilder {
     if (index.isReady()) {
       return;
     }
-    IndexBuild build = new IndexBuild(table, index, codec);
     try {
-      build.run();
+      new IndexBuild(table, index, codec).run();
     } catch (DuplicateKeyException | InvalidArgumentException | CodecException e) {
       drop(index.name(), index::equals);
       throw e instanceof DuplicateKeyException first
           ? new DuplicateKeyException(first, schema.describe(index).fields())
           : e;
-    }
-    if (build.mismatches() > 0) {
-      Binding.Field key =
-          codec.binding().fields().stream()
-              .filter(field -> field.storedName().equals(schema.keyField()))
-              .findFirst()
-              .orElseThrow();
-      LOG.warn(
-          "index \"{}\" of table \"{}\" lists rows by stored values that the constructor of {}"
-              + " reads differently; their number is {}. To overwrite those values, call"
-              + " table.backfill(\"store-{}\", (tx, row) -> table.in(tx).update(row.{}(), same ->"
-              + " same))",
-          index.name(),
-          table.name,
-          codec.type().getSimpleName(),
-          (build.hasSeenAllRows() ? "" : "at least ") + build.mismatches(),
-          index.name(),
-          key.name());
     }
   }
 

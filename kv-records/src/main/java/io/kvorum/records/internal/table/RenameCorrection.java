@@ -22,8 +22,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Lets one {@code open} declare a rename that an earlier version has forgotten, see {@link
@@ -41,7 +39,6 @@ public final class RenameCorrection {
    * scan is accepted only if one suspension has lasted from its start to the commit.
    */
 
-  private static final Logger LOG = LoggerFactory.getLogger(RenameCorrection.class);
   private static final Duration LEASE = Duration.ofSeconds(30);
   private static final int MAX_SCANS = 5;
 
@@ -105,22 +102,7 @@ public final class RenameCorrection {
       schema.resume();
     }
     fields.clear();
-    Binding.OfRecord row = binder.bind(schema.row, field -> note(schema, field));
-    for (Binder.Swap swap : binder.swaps()) {
-      tx.onCommit(
-          commit ->
-              LOG.warn(
-                  "table \"{}\" has the new field {}, and its record lacks the field {} of the same"
-                      + " type. If that is a rename, the stored values now read as the default:"
-                      + " declare renamed(\"{}\", \"{}\") before a row gets a new value. Otherwise"
-                      + " declare the old field as removed",
-                  table,
-                  swap.come(),
-                  swap.gone(),
-                  swap.gone(),
-                  swap.come()));
-    }
-    return row;
+    return binder.bind(schema.row, field -> note(schema, field));
   }
 
   private void note(Schema schema, MistakenField field) {
