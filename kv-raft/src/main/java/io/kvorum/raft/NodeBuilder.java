@@ -564,7 +564,7 @@ final class NodeBuilder
                 hostId,
                 new Founding(isFoundingOn, backups, scheduler)),
             listener,
-            transport,
+            insecureTransport ? transport.trustingAllUsers() : transport,
             addresses,
             replicas,
             heldLevel,
@@ -643,6 +643,11 @@ final class NodeBuilder
     if (flaw.isPresent()) {
       throw new InvalidArgumentException(
           "the other replicas would refuse replica " + self.id() + ": " + flaw.get());
+    } else if (tls != null && !transport.rule().isSet()) {
+      throw new InvalidArgumentException(
+          "TLS needs an access rule: name the hosts of the nodes with TlsOptions.allowJoin or the"
+              + " property allow-join. With \"*\", every certificate of the authorities may join,"
+              + " read and write");
     }
   }
 

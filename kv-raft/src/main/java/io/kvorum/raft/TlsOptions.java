@@ -30,8 +30,8 @@ import javax.net.ssl.X509TrustManager;
  *
  * <p>The {@code allow} methods form the access rule for all other certificates. Each adds hosts: a
  * name, an IP address, {@code *.domain} for the names one label below a domain, or {@code *} for
- * every certificate. Give all replicas the same rule. <b>Without a rule every certificate of the
- * authorities may join</b>, and the start logs a warning.
+ * every certificate. Give all replicas the same rule. A node without a rule refuses to start; a
+ * client needs none.
  *
  * <p>One instance serves all nodes of a process. Thread-safe.
  */
@@ -160,6 +160,6 @@ public final class TlsOptions {
    * @hidden
    */
   public Transport transport() {
-    return new Transport(tls, isOptional, rule, null);
+    return new Transport(tls, isOptional, rule, false, null);
   }
 }

@@ -25,6 +25,9 @@ public enum Platform {
   public static final boolean HAS_FLIGHT_RECORDER =
       ModuleLayer.boot().findModule("jdk.jfr").isPresent();
 
+  /** Whether the kernel has Linux's {@code /proc}. */
+  public static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
+
   static Platform named(String osName) {
     return osName.startsWith("Windows") ? WINDOWS : POSIX;
   }

@@ -66,7 +66,7 @@ public final class SelfSigned {
       TrustManagerFactory trust =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trust.init(store);
-      return TlsOptions.managers(keys.getKeyManagers(), trust.getTrustManagers());
+      return TlsOptions.managers(keys.getKeyManagers(), trust.getTrustManagers()).allowJoin("*");
     } catch (GeneralSecurityException e) {
       throw new BenchmarkFailedException("the certificate cannot be used: " + e, e);
     }

@@ -110,9 +110,10 @@ public final class ShopReplica {
             .requestTimeout(PATIENCE)
             .tls(
                 TlsOptions.pem(
-                    folder.resolve("cert.pem"),
-                    folder.resolve("key.pem"),
-                    folder.resolve("ca.pem")));
+                        folder.resolve("cert.pem"),
+                        folder.resolve("key.pem"),
+                        folder.resolve("ca.pem"))
+                    .allowJoin("127.0.0.1"));
     S3Folder bucket =
         S3Folder.builder("s3://" + S3Server.BUCKET + "/shop")
             .endpoint(arguments[4])

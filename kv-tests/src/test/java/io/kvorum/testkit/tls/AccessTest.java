@@ -36,7 +36,6 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
-import io.kvorum.raft.internal.net.tls.Transport;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
@@ -350,14 +349,15 @@ class AccessTest {
   }
 
   @Test
-  void withoutARuleEveryCertificateMayJoinAndTheStartWarns() {
-    try (Warnings warnings = new Warnings(Transport.class)) {
-      found(tls(1)).kv().put(KEY, KEY);
-      assertThatThrownBy(() -> get(2, 1)).hasMessageContaining(REFUSED);
-      KvNode n2 = start(replica("n2", 2).tls(tls(2).allowJoin()).join(at(1)));
-      assertThat(n2.kv().get(KEY)).isEqualTo(KEY);
-      assertThat(warnings.count("no access rule")).isOne();
-    }
+  void aNodeWithoutARuleIsRefusedAndTheWildcardAdmitsEveryCertificate() {
+    assertThatThrownBy(replica("n1", 1).tls(tls(1))::start)
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContainingAll("access rule", "allowJoin", "allow-join", "\"*\"");
+    assertThat(folder.resolve("n1")).doesNotExist();
+
+    found(tls(1).allowJoin("*")).kv().put(KEY, KEY);
+    assertThatThrownBy(() -> get(2, 1)).hasMessageContaining(REFUSED);
+    assertThat(start(replica("n2", 2).seeds(at(1))).kv().get(KEY)).isEqualTo(KEY);
   }
 
   private static void awaitReady(KvNode... all) {
@@ -369,7 +369,7 @@ class AccessTest {
         .dataDir(folder.resolve(id))
         .peer(id, at(host))
         .requestTimeout(PATIENCE)
-        .tls(tls(host));
+        .tls(tls(host).allowJoin("*"));
   }
 
   private KvNode found(TlsOptions tls) {
@@ -422,7 +422,7 @@ class AccessTest {
   private TlsOptions tls(int host) {
     return certificates.computeIfAbsent(
         host,
-        i -> authority.files(folder.resolve("tls" + i), authority.certify(host(i))).options());
+        i -> authority.files(folder.resolve("tls" + i), authority.certify(host(i))).withoutRule());
   }
 
   private String at(int host) {

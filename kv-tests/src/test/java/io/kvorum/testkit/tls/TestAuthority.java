@@ -39,7 +39,10 @@ public final class TestAuthority {
   /** Options for any number of nodes on loopback, with their files in a folder. */
   public static TlsOptions forLoopback(Path folder) {
     TestAuthority authority = new TestAuthority("loopback");
-    return authority.files(folder, authority.certify("127.0.0.1")).options().allowJoin("127.0.0.1");
+    return authority
+        .files(folder, authority.certify("127.0.0.1"))
+        .withoutRule()
+        .allowJoin("127.0.0.1");
   }
 
   /**
@@ -213,7 +216,12 @@ public final class TestAuthority {
       }
     }
 
+    /** Every certificate of the authorities may join. */
     TlsOptions options() {
+      return withoutRule().allowJoin("*");
+    }
+
+    TlsOptions withoutRule() {
       return TlsOptions.pem(certificate, key, authorities);
     }
   }

@@ -5,6 +5,7 @@ import io.kvorum.raft.internal.net.rpc.Network;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.nio.channels.UnresolvedAddressException;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
@@ -22,7 +23,8 @@ public final class TlsHint {
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException
           || cause instanceof NoRouteToHostException
-          || cause instanceof UnresolvedAddressException) {
+          || cause instanceof UnresolvedAddressException
+          || Status.fromThrowable(cause).getCode() == Status.Code.PERMISSION_DENIED) {
         return "";
       }
       wasClosed |=

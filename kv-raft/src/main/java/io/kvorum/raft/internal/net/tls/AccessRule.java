@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
 /** Gives rights to certificates, by the hosts that they are for. Immutable. */
 public final class AccessRule {
 
-  /** No rule was set: every certificate may join. */
+  /** The rule of a client. A node with TLS must set one. */
   public static final AccessRule UNSET = new AccessRule(Map.of());
 
   private static final String ALL = "*";
@@ -51,15 +51,13 @@ public final class AccessRule {
     return new AccessRule(next);
   }
 
-  boolean isSet() {
+  /** Whether a right was given, if only to no host. */
+  public boolean isSet() {
     return !hosts.isEmpty();
   }
 
   /** The rights that a certificate is named for. */
   Set<Right> rightsOf(CertificateNames certificate) {
-    if (!isSet()) {
-      return Set.of(Right.JOIN);
-    }
     return hosts.entrySet().stream()
         .filter(entry -> entry.getValue().stream().anyMatch(host -> fits(host, certificate)))
         .map(Map.Entry::getKey)

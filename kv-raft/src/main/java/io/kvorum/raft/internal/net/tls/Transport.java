@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.tls;
 
+import io.kvorum.store.Platform;
 import java.time.Instant;
 import java.util.Optional;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * How the connections of a replica are secured, in both directions.
@@ -16,19 +15,27 @@ import org.slf4j.LoggerFactory;
  * @param tls null when it has no certificate
  * @param takesPlainText whether replicas without TLS are talked to, too
  * @param rule the rights of certificates that belong to no member
+ * @param trustsAllUsers whether plain text is taken from other users than this process's and root
  * @param wiretap of a test; null otherwise
  */
 public record Transport(
-    @Nullable Tls tls, boolean takesPlainText, AccessRule rule, @Nullable Wiretap wiretap) {
-
-  private static final Logger LOG = LoggerFactory.getLogger(Transport.class);
+    @Nullable Tls tls,
+    boolean takesPlainText,
+    AccessRule rule,
+    boolean trustsAllUsers,
+    @Nullable Wiretap wiretap) {
 
   /** Everything is in plain text, and no peer proves its identity. */
-  public static final Transport PLAIN = new Transport(null, true, AccessRule.UNSET, null);
+  public static final Transport PLAIN = new Transport(null, true, AccessRule.UNSET, false, null);
 
   /** This transport with a test's wiretap. */
   public Transport through(Wiretap tap) {
-    return new Transport(tls, takesPlainText, rule, tap);
+    return new Transport(tls, takesPlainText, rule, trustsAllUsers, tap);
+  }
+
+  /** This transport on a trusted network. */
+  public Transport trustingAllUsers() {
+    return new Transport(tls, takesPlainText, rule, true, wiretap);
   }
 
   /** When the certificate in force, or one of its intermediate certificates, expires. */
@@ -54,11 +61,9 @@ public record Transport(
    */
   public NettyServerBuilder secure(NettyServerBuilder server, int longestMessage) {
     PortNegotiator.install(server, tls, takesPlainText, longestMessage);
-    if (tls != null && !rule.isSet()) {
-      LOG.warn(
-          "TLS has no access rule: anyone with a certificate from a trusted authority can"
-              + " join this group, read and write data, and remove members; list the permitted"
-              + " hosts with TlsOptions.allowJoin or the property allow-join");
+    if (takesPlainText && !trustsAllUsers && Platform.IS_LINUX) {
+      OwnUserFilter filter = new OwnUserFilter();
+      server.addTransportFilter(filter).intercept(filter);
     }
     return (wiretap == null ? server : server.intercept(wiretap.incoming()))
         .addTransportFilter(

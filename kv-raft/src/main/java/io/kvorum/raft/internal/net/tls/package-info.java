@@ -10,6 +10,7 @@
  * the platform.
  *
  * <p>The {@code AccessRule} gives each {@code PeerIdentity} its rights beside those of a member.
+ * Without TLS, the {@code OwnUserFilter} keeps the other users of the host out.
  */
 @NullMarked
 package io.kvorum.raft.internal.net.tls;

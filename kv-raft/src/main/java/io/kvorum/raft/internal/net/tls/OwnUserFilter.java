@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.net.tls;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Refuses the calls in plain text of all users but this process's own and root. Linux lists the
+ * other end of a loopback connection with its user, see proc_net(5). Thread-safe.
+ */
+final class OwnUserFilter extends ServerTransportFilter implements ServerInterceptor {
+
+  private static final Attributes.Key<String> STRANGER = Attributes.Key.create("kvorum-stranger");
+  private static final Path PROCESS = Path.of("/proc/self");
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  // The columns of a socket's line.
+  private static final int USER = 7;
+  private static final int INODE = 9;
+
+  private final RateLimitedLog warnings =
+      new RateLimitedLog(LoggerFactory.getLogger(OwnUserFilter.class));
+
+  @Override
+  public Attributes transportReady(Attributes connection) {
+    if (connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
+      return connection;
+    }
+    return stranger(
+            (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+            (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
+        .map(who -> connection.toBuilder().set(STRANGER, who).build())
+        .orElse(connection);
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    String stranger = call.getAttributes().get(STRANGER);
+    if (stranger == null) {
+      return next.startCall(call, headers);
+    }
+    String why =
+        "without TLS this node admits only its own user and root, not "
+            + stranger
+            + "; connect as the node's user, or give the node tls(...) or insecureTransport()";
+    warnings.say("a call was refused: " + why);
+    call.close(Status.PERMISSION_DENIED.withDescription(why), new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  /** Describes the user of the calling socket; empty if it is admitted. */
+  static Optional<String> stranger(InetSocketAddress caller, InetSocketAddress node) {
+    try {
+      Optional<String> user = user("tcp6", entry(caller, 16) + " " + entry(node, 16));
+      if (user.isEmpty() && caller.getAddress().getAddress().length == 4) {
+        user = user("tcp", entry(caller, 4) + " " + entry(node, 4));
+      }
+      String own = Integer.toUnsignedString((Integer) Files.getAttribute(PROCESS, "unix:uid"));
+      return user.isEmpty()
+          ? Optional.of("a user that the kernel does not name")
+          : user.filter(id -> !id.equals(own) && !id.equals("0")).map(id -> "user " + id);
+    } catch (IOException | UncheckedIOException e) {
+      return Optional.of("a user that cannot be looked up (" + e + ")");
+    }
+  }
+
+  /* A socket that its process has closed has no inode, and may be listed as root's. */
+  private static Optional<String> user(String table, String ends) throws IOException {
+    Path file = PROCESS.resolve("net").resolve(table);
+    try (Stream<String> lines = Files.exists(file) ? Files.lines(file, US_ASCII) : Stream.empty()) {
+      return lines
+          .filter(line -> line.contains(": " + ends))
+          .map(line -> line.strip().split(" +", -1))
+          .filter(columns -> !columns[INODE].equals("0"))
+          .map(columns -> columns[USER])
+          .findFirst();
+    }
+  }
+
+  /* Words of 32 bits in the host's byte order. A socket of IPv6 maps an address of IPv4. */
+  private static String entry(InetSocketAddress end, int addressBytes) {
+    byte[] address = end.getAddress().getAddress();
+    ByteBuffer words = ByteBuffer.allocate(addressBytes).order(ByteOrder.nativeOrder());
+    if (address.length < addressBytes) {
+      words.position(10).putShort((short) -1);
+    }
+    words.put(address).flip();
+    StringBuilder text = new StringBuilder();
+    while (words.hasRemaining()) {
+      text.append(HEX.toHexDigits(words.getInt()));
+    }
+    return text + ":" + HEX.toHexDigits((short) end.getPort());
+  }
+}
