@@ -5,6 +5,7 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.codec.Digest;
@@ -107,17 +108,19 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private final ClassLoader loader;
   private final MirroredEntries<V> entries;
   private final CopyOnWriteArrayList<Listener<K, V>> listeners = new CopyOnWriteArrayList<>();
+  private final Mutex changing = new Mutex();
+  private final Mutex mutex = new Mutex();
 
   /* Held while it loads and begins a watch, before any other lock. */
-  private final Object following = new Object();
+  private final Mutex following = new Mutex();
 
   private volatile KvMap<K, V> map;
   private volatile HostTime freshAt = HostTime.now();
   private volatile @Nullable Throwable trouble;
 
   /*
-   * Who changes the entries holds their lock. Who changes what is below holds the lock of this
-   * object, for a moment only, and may hold that of the entries before.
+   * A change of the entries holds "changing". A change of the fields below holds "mutex", for a
+   * moment only, and may hold "changing" before.
    */
   private volatile long timestamp = -1;
   private volatile @Nullable KvException failure; // thrown by reads until a watch runs again
@@ -143,7 +146,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     this.loader = Daemons.taskLoader(StoreInternals.of(map.kv()).classLoader());
     this.source = map.kv();
     this.entries = new MirroredEntries<>(limit, this::tell);
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       this.threads = MirrorThreads.join(source, this);
       followAfter(0);
     }
@@ -235,7 +238,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     Preconditions.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
     long nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(NUDGE_MILLIS);
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       while (timestamp < commitTs || failure != null) {
         entries.checkWhole();
         if (timestamp < 0) {
@@ -261,8 +264,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
           threads.reach(range(), commitTs);
         }
         try {
-          long millis = Math.min(left, NUDGE_MILLIS);
-          Blocking.during(() -> wait(millis));
+          long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(left, NUDGE_MILLIS));
+          Blocking.during(() -> mutex.await(nanos));
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new UnavailableException("interrupted while waiting for a mirror", e);
@@ -276,11 +279,13 @@ public final class KvMirror<K, V> implements AutoCloseable {
    *
    * @param asked the time just before the request was sent
    */
-  synchronized void answered(MirrorThreads asker, long newest, HostTime asked) {
-    // An earlier question stays open until the copy has come that far.
-    if (asker == threads && !isClosed && question == null && timestamp >= 0) {
-      question = new Question(newest, asked.isAfter(freshAt) ? asked : freshAt);
-      reached(timestamp);
+  void answered(MirrorThreads asker, long newest, HostTime asked) {
+    try (var held = mutex.hold()) {
+      // An earlier question stays open until the copy has come that far.
+      if (asker == threads && !isClosed && question == null && timestamp >= 0) {
+        question = new Question(newest, asked.isAfter(freshAt) ? asked : freshAt);
+        reached(timestamp);
+      }
     }
   }
 
@@ -296,7 +301,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       freshAt = open.asked();
       question = null;
     }
-    notifyAll();
+    mutex.signalAll();
   }
 
   // ---- changes -------------------------------------------------------------------------------
@@ -315,7 +320,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   public void replayAndListen(Listener<K, V> listener) {
     StackReserve.check();
     Preconditions.notNull(listener, "listener");
-    synchronized (entries) {
+    try (var alone = changing.hold()) {
       checkReadable();
       entries.within(KeyRange.all()).forEach((key, present) -> tell(listener, key, null, present));
       listeners.add(listener);
@@ -367,7 +372,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
           "cannot switch the mirror to a map with a different prefix; pass a map with the"
               + " same prefix");
     }
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (isClosed) {
         return;
       }
@@ -384,11 +389,11 @@ public final class KvMirror<K, V> implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       isClosed = true;
       threads.leave(this);
       cancelWatch();
-      notifyAll();
+      mutex.signalAll();
     }
   }
 
@@ -404,14 +409,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   private void follow() {
-    synchronized (following) {
+    try (var one = following.hold()) {
       beginWatch();
     }
   }
 
   private void beginWatch() {
     Watch next = new Watch();
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (watch != null || isClosed) {
         return;
       }
@@ -432,12 +437,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
   }
 
-  private synchronized boolean mustLoad() {
-    return mustLoad;
+  private boolean mustLoad() {
+    try (var held = mutex.hold()) {
+      return mustLoad;
+    }
   }
 
   private void load(KvMap<K, V> from, Watch next) {
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       mustLoad = true; // until it is complete
     }
     HostTime begun = HostTime.now();
@@ -445,7 +452,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     try (MvccCursor cursor =
         CallCursor.of(
             from.kv().openCursor(from.format().range(), false, ReadOptions.at(loadedTs)))) {
-      synchronized (entries) {
+      try (var alone = changing.hold()) {
         entries.load(
             cursor,
             (key, at) -> {
@@ -458,7 +465,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
             });
       }
     }
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       mustLoad = false;
       freshAt = begun;
       trouble = null;
@@ -466,8 +473,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
   }
 
-  private synchronized boolean isCurrent(Watch one) {
-    return watch == one;
+  private boolean isCurrent(Watch one) {
+    try (var held = mutex.hold()) {
+      return watch == one;
+    }
   }
 
   private MirroredEntries.Mirrored<V> mirrored(KvMap<K, V> from, byte[] key, MvccCursor cursor) {
@@ -520,7 +529,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     /* The mirror follows, unless this watch has ended. */
     void running() {
-      synchronized (KvMirror.this) {
+      try (var held = mutex.hold()) {
         if (watch == this) {
           failure = null;
           reached(position);
@@ -530,7 +539,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     @Override
     public void onSubscribe(Flow.Subscription given) {
-      synchronized (KvMirror.this) {
+      try (var held = mutex.hold()) {
         subscription = given;
         if (watch == this) {
           asked = DEMAND;
@@ -543,7 +552,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     @Override
     public void onNext(CommitEvent event) {
-      synchronized (entries) {
+      try (var alone = changing.hold()) {
         if (!isCurrent(this)) {
           return;
         }
@@ -557,7 +566,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
           return;
         }
       }
-      synchronized (KvMirror.this) {
+      try (var held = mutex.hold()) {
         running();
         if (subscription != null && --asked <= DEMAND / 2) {
           subscription.request(DEMAND - asked);
@@ -567,7 +576,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
 
     private void fail(Throwable why) {
-      synchronized (KvMirror.this) {
+      try (var held = mutex.hold()) {
         cancel();
         mustLoad = true;
       }
@@ -577,7 +586,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     /** The next watch begins a little later. */
     @Override
     public void onError(Throwable why) {
-      synchronized (KvMirror.this) {
+      try (var held = mutex.hold()) {
         if (watch != this) {
           return;
         }
@@ -602,7 +611,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
         } else {
           followAfter(pause);
         }
-        KvMirror.this.notifyAll();
+        mutex.signalAll();
       }
     }
 

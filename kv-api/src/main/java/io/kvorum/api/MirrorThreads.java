@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.internal.time.HostTime;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -9,9 +10,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -23,36 +21,26 @@ import java.util.stream.Collectors;
 final class MirrorThreads {
 
   private static final int LOADERS = 8;
-  private static final long QUESTION_MILLIS = 1_000;
-  private static final long IDLE_MILLIS = 2 * QUESTION_MILLIS;
+  private static final long QUESTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Of the process. What runs here does not wait. */
-  private static final ScheduledThreadPoolExecutor TIMER = newTimer();
+  private static final ThreadPool TIMER =
+      new ThreadPool(1, Daemons.factory("kvorum-mirror-timer", Daemons.OWN_LOADER));
 
   // guarded by itself
   private static final IdentityHashMap<ReplicatedKv, MirrorThreads> BY_STORE =
       new IdentityHashMap<>();
 
   private final ReplicatedKv kv;
-  private final ThreadPoolExecutor loaders;
-  private final Future<?> questions;
+  private final ThreadPool loaders =
+      new ThreadPool(LOADERS, Daemons.factory("kvorum-mirror", Daemons.OWN_LOADER));
   private final Set<KvMirror<?, ?>> mirrors = new HashSet<>(); // guarded by BY_STORE
-  private long completedBefore; // of the timer's thread
+  private Future<?> question; // guarded by BY_STORE
+  private long takenBefore; // of the timer's thread
 
   private MirrorThreads(ReplicatedKv kv) {
     this.kv = kv;
-    this.loaders =
-        new ThreadPoolExecutor(
-            LOADERS,
-            LOADERS,
-            IDLE_MILLIS,
-            TimeUnit.MILLISECONDS,
-            new LinkedBlockingQueue<>(),
-            Daemons.factory("kvorum-mirror", Daemons.OWN_LOADER));
-    loaders.allowCoreThreadTimeOut(true);
-    this.questions =
-        TIMER.scheduleWithFixedDelay(
-            this::ask, QUESTION_MILLIS, QUESTION_MILLIS, TimeUnit.MILLISECONDS);
+    this.question = TIMER.schedule(this::ask, QUESTION_NANOS);
   }
 
   /** Those of a store, until the mirror {@link #leave leaves}. */
@@ -69,7 +57,7 @@ final class MirrorThreads {
     synchronized (BY_STORE) {
       if (mirrors.remove(mirror) && mirrors.isEmpty()) {
         BY_STORE.remove(kv);
-        questions.cancel(false);
+        question.cancel(false);
       }
     }
   }
@@ -79,22 +67,28 @@ final class MirrorThreads {
     if (millis == 0) {
       loaders.execute(task);
     } else {
-      Future<?> unused = TIMER.schedule(() -> loaders.execute(task), millis, TimeUnit.MILLISECONDS);
+      Future<?> unused =
+          TIMER.schedule(() -> loaders.execute(task), TimeUnit.MILLISECONDS.toNanos(millis));
     }
   }
 
   /* Without an answer, whatever the reason, the mirrors grow older: that is how they tell. */
   private void ask() {
+    List<KvMirror<?, ?>> members;
+    synchronized (BY_STORE) {
+      members = List.copyOf(mirrors);
+      if (!members.isEmpty()) {
+        question = TIMER.schedule(this::ask, QUESTION_NANOS);
+      }
+    }
     growIfStuck();
     HostTime asked = HostTime.now();
-    members().stream()
+    members.stream()
         .collect(Collectors.groupingBy(KvMirror::range))
         .forEach(
             (range, same) -> {
               CompletableFuture<Void> unused =
-                  CompletableFuture.completedFuture(kv)
-                      .thenCompose(
-                          store -> store.readTimestampAsync(range, ReadOptions.linearizable()))
+                  askFor(range, ReadOptions.linearizable())
                       .thenAccept(newest -> same.forEach(one -> one.answered(this, newest, asked)));
             });
   }
@@ -105,38 +99,21 @@ final class MirrorThreads {
   void reach(KeyRange range, long commitTs) {
     TIMER.execute(
         () -> {
-          Future<Long> unused = kv.readTimestampAsync(range, ReadOptions.atLeast(commitTs));
+          var unused = askFor(range, ReadOptions.atLeast(commitTs));
         });
+  }
+
+  private CompletableFuture<Long> askFor(KeyRange range, ReadOptions options) {
+    return CompletableFuture.completedFuture(kv)
+        .thenCompose(store -> store.readTimestampAsync(range, options));
   }
 
   /* Listeners run in these threads, and may wait for a mirror whose task is still in the queue. */
   private void growIfStuck() {
-    long completed = loaders.getCompletedTaskCount();
-    int size = loaders.getCorePoolSize();
-    if (!loaders.getQueue().isEmpty() && completed == completedBefore) {
-      int more = size + Math.min(size, loaders.getQueue().size());
-
-      loaders.setMaximumPoolSize(Math.max(more, loaders.getMaximumPoolSize()));
-      loaders.setCorePoolSize(more);
-    } else if (loaders.getActiveCount() == 0) {
-      loaders.setCorePoolSize(LOADERS);
+    ThreadPool.Load load = loaders.load();
+    if (load.taken() == takenBefore) {
+      loaders.grow(2 * load.threads());
     }
-    completedBefore = completed;
-  }
-
-  private List<KvMirror<?, ?>> members() {
-    synchronized (BY_STORE) {
-      return List.copyOf(mirrors);
-    }
-  }
-
-  private static ScheduledThreadPoolExecutor newTimer() {
-    ScheduledThreadPoolExecutor timer =
-        new ScheduledThreadPoolExecutor(
-            1, Daemons.factory("kvorum-mirror-timer", Daemons.OWN_LOADER));
-    timer.setKeepAliveTime(IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    timer.allowCoreThreadTimeOut(true);
-    timer.setRemoveOnCancelPolicy(true);
-    return timer;
+    takenBefore = load.taken();
   }
 }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.queue.Attempt;
@@ -89,9 +90,8 @@ final class WorkerThreads {
     this.onNodeEnd = onNodeEnd;
     plan = new WorkPlan(id, count, queue.settings, this::interrupt, HostTime.now());
     backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
-    dispatcher = new Thread(this::dispatch, "kvorum-queue-" + queue.name);
+    dispatcher = Daemons.thread("kvorum-queue-" + queue.name, loader, this::dispatch);
     dispatcher.setDaemon(false);
-    dispatcher.setContextClassLoader(loader);
     sweep = new DetailsSweep(queue);
   }
 
@@ -152,7 +152,7 @@ final class WorkerThreads {
     if (!locked(() -> threads.contains(Thread.currentThread()))) {
       try {
         while (dispatcher.isAlive() && locked(this::keepsClosing)) {
-          dispatcher.join(TimeUnit.NANOSECONDS.toMillis(TICK_NANOS));
+          boolean unused = Blocking.join(dispatcher, TICK_NANOS);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

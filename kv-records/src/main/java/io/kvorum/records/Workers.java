@@ -5,7 +5,9 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.OpenStores;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.queue.QueueStore;
@@ -37,8 +39,7 @@ public final class Workers implements AutoCloseable {
   static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
 
   private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
-  private static final long FIRST_PAUSE_MILLIS = 50;
-  private static final long LONGEST_PAUSE_MILLIS = 1_000;
+  private static final Backoff POLLS = Backoff.ofMillis(50, 1_000);
 
   /** The workers that have outlived a node, until they are stopped. */
   private static final Set<Workers> REPLACEABLE = ConcurrentHashMap.newKeySet();
@@ -50,7 +51,7 @@ public final class Workers implements AutoCloseable {
   private final WorkerThreads.Runner runner;
   private final ClassLoader loader;
   private final CountDownLatch stopped = new CountDownLatch(1); // counted down under the lock
-  private final Object lock = new Object();
+  private final Mutex lock = new Mutex();
   private final Runnable onNextOpen = this::pollAgain;
 
   /** The current threads are last. Earlier ones stay while their handlers hang. Guarded by lock. */
@@ -84,7 +85,7 @@ public final class Workers implements AutoCloseable {
    * #lostThreads threads are lost} that they are no longer replaced.
    */
   public Optional<Throwable> failure() {
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       return awaitsNode
           ? Optional.of(
               new UnavailableException(
@@ -101,7 +102,7 @@ public final class Workers implements AutoCloseable {
    */
   public int lostThreads() {
     StackReserve.check();
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       return generations.stream().mapToInt(WorkerThreads::lostThreads).sum();
     }
   }
@@ -117,7 +118,7 @@ public final class Workers implements AutoCloseable {
   public void stop(Duration grace) {
     StackReserve.check();
     Preconditions.between(grace, Duration.ZERO, Duration.ofDays(1), "grace");
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       stopped.countDown();
       awaitsNode = false;
       REPLACEABLE.remove(this);
@@ -148,13 +149,13 @@ public final class Workers implements AutoCloseable {
   }
 
   private WorkerThreads current() {
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       return generations.get(generations.size() - 1);
     }
   }
 
   private void startThreads() {
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       if (stopped.getCount() > 0) {
         WorkerThreads next = WorkerThreads.start(queue, count, runner, loader, this::onNodeEnd);
         generations.removeIf(earlier -> !earlier.runsHandlers());
@@ -168,7 +169,7 @@ public final class Workers implements AutoCloseable {
     if (StoreInternals.of(queue.kv).isClosedForGood()) {
       return; // only a wrapper can lead to another node
     }
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       if (stopped.getCount() > 0) {
         startPolling();
         awaitsNode = true;
@@ -178,9 +179,7 @@ public final class Workers implements AutoCloseable {
   }
 
   private void startPolling() {
-    Thread thread = new Thread(this::resumeWithNextNode, "kvorum-resume-" + queue.name);
-    thread.setDaemon(true); // a program may end by closing its node
-    thread.start();
+    Daemons.thread("kvorum-resume-" + queue.name, loader, this::resumeWithNextNode).start();
   }
 
   /* In the thread that opens a node or client, whose start must not fail for these workers. */
@@ -194,7 +193,7 @@ public final class Workers implements AutoCloseable {
 
   /* Under the lock, so that stopped workers are never left waiting. */
   private boolean waitsWithoutThread() {
-    synchronized (lock) {
+    try (var held = lock.hold()) {
       return stopped.getCount() > 0 && OpenStores.deferIfNoneIsOpen(onNextOpen);
     }
   }
@@ -205,9 +204,9 @@ public final class Workers implements AutoCloseable {
    * wrapper that has led to a closed node is left alone.
    */
   private void resumeWithNextNode() {
-    long pause = FIRST_PAUSE_MILLIS;
+    int polls = 0;
     boolean hasAnsweredLast = false;
-    while (!(hasAnsweredLast && waitsWithoutThread()) && !stopsWithin(pause)) {
+    while (!(hasAnsweredLast && waitsWithoutThread()) && !stopsWithin(POLLS.nanos(polls++))) {
       boolean isNoneOpen = OpenStores.isNoneOpen();
       StoreInternals node = current().hasEnded() ? nodeBehindWrapper() : null;
       hasAnsweredLast = isNoneOpen && node != null;
@@ -219,7 +218,6 @@ public final class Workers implements AutoCloseable {
           LOG.warn("queue {}: the workers cannot start, and will try again", queue.name, noThread);
         }
       }
-      pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
     }
   }
 
@@ -228,9 +226,9 @@ public final class Workers implements AutoCloseable {
     return target instanceof WrappedStore ? null : target;
   }
 
-  private boolean stopsWithin(long millis) {
+  private boolean stopsWithin(long nanos) {
     try {
-      return stopped.await(millis, TimeUnit.MILLISECONDS);
+      return stopped.await(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       return false; // only close stops the workers
     }

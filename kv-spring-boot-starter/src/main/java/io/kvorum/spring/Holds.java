@@ -8,6 +8,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
@@ -20,9 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -49,12 +48,11 @@ final class Holds<C> {
 
   private static final Logger LOG = LoggerFactory.getLogger(Holds.class);
   private static final long PAUSE_MILLIS = 500;
-  private static final long IDLE_SECONDS = 5;
 
   // Immutable after construction.
   private final ReplicatedKv kv;
   private final Lease lease;
-  private final ScheduledThreadPoolExecutor timer;
+  private final ThreadPool timer;
   private final ExecutorService calls; // these threads wait for the store
 
   // Guarded by this.
@@ -65,15 +63,9 @@ final class Holds<C> {
   Holds(ReplicatedKv kv, Lease lease) {
     this.kv = kv;
     this.lease = lease;
-    this.timer =
-        new ScheduledThreadPoolExecutor(
-            1, Daemons.factory("kvorum-holds", Daemons.callersLoader(Holds.class)));
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-    timer.allowCoreThreadTimeOut(true);
-    this.calls =
-        Executors.newCachedThreadPool(
-            Daemons.factory("kvorum-holds-call", Daemons.callersLoader(Holds.class)));
+    ClassLoader loader = Daemons.callersLoader(Holds.class);
+    this.timer = new ThreadPool(1, Daemons.factory("kvorum-holds", loader));
+    this.calls = new ThreadPool(ThreadPool.UNBOUNDED, Daemons.factory("kvorum-holds-call", loader));
   }
 
   /** Creates a hold of the key; returns null if the key already has a hold. */
@@ -230,7 +222,7 @@ final class Holds<C> {
   }
 
   private Future<?> later(long nanos, Runnable task) {
-    return timer.schedule(() -> calls.execute(task), nanos, TimeUnit.NANOSECONDS);
+    return timer.schedule(() -> calls.execute(task), nanos);
   }
 
   /** The right to claim a key in the store, and later the claim. Any thread may end it. */

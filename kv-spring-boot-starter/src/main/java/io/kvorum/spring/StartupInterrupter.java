@@ -37,11 +37,12 @@ final class StartupInterrupter
 
   /* The hook itself must not wait: the starting thread may be the one that called System.exit. */
   private final Thread hook =
-      new Thread(
+      Daemons.thread(
+          "kvorum-shutdown-hook",
+          Daemons.OWN_LOADER,
           () ->
               Daemons.thread("kvorum-startup-interrupter", Daemons.OWN_LOADER, this::interruptWaits)
-                  .start(),
-          "kvorum-shutdown-hook");
+                  .start());
 
   private volatile @Nullable ApplicationContext context;
 

@@ -2,6 +2,8 @@
 package io.kvorum.spring;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import java.time.Duration;
@@ -64,7 +66,9 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   /** See {@link HiddenHandlers#find}. */
   private volatile Map<String, String> hidden = Map.of();
 
-  // Guarded by this.
+  private final Mutex mutex = new Mutex();
+
+  // Guarded by mutex.
   private final IdentityHashMap<HandlerMethod, Workers> started = new IdentityHashMap<>();
   private final List<HandlerMethod> handlers = new ArrayList<>();
   private final List<String> refusals = new ArrayList<>();
@@ -102,15 +106,17 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private synchronized boolean hasHandlers() {
-    return !handlers.isEmpty();
+  private boolean hasHandlers() {
+    try (var held = mutex.hold()) {
+      return !handlers.isEmpty();
+    }
   }
 
   /* Once the application is ready, because its runners may have used a lazy bean. */
   private void reportHiddenHandlers() {
     Set<String> queues =
         new HashSet<>(List.of(context.getBeanNamesForType(WorkQueue.class, true, false)));
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       handlers.forEach(handler -> queues.remove(handler.queueBean()));
     }
     if (isEnabled && !queues.isEmpty()) {
@@ -120,13 +126,15 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private synchronized void add(List<HandlerMethod> found) {
-    List<HandlerMethod> all = new ArrayList<>(handlers);
-    for (HandlerMethod handler : found) {
-      all.forEach(handler::checkBeside);
-      all.add(handler);
+  private void add(List<HandlerMethod> found) {
+    try (var held = mutex.hold()) {
+      List<HandlerMethod> all = new ArrayList<>(handlers);
+      for (HandlerMethod handler : found) {
+        all.forEach(handler::checkBeside);
+        all.add(handler);
+      }
+      handlers.addAll(found);
     }
-    handlers.addAll(found);
   }
 
   /* Only the finished bean has all its proxies. No start is left that a refusal could fail. */
@@ -142,7 +150,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     } catch (RuntimeException e) {
       String refusal = "The handlers of the bean \"" + name + "\" do not run: " + e.getMessage();
       LOG.error("{}", refusal, e);
-      synchronized (this) {
+      try (var held = mutex.hold()) {
         refusals.add(refusal);
       }
     }
@@ -168,7 +176,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @EventListener
   void onRestarted(ContextStartedEvent event) {
     if (isOwn(event)) {
-      synchronized (this) {
+      try (var held = mutex.hold()) {
         awaitsEndOfRestart = false;
       }
       startInBackground();
@@ -178,17 +186,21 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   /* A listener of the service that throws keeps the event from onRestarted, and ends the restart. */
   @EventListener
   @Order(Ordered.HIGHEST_PRECEDENCE)
-  synchronized void beforeOtherListeners(ContextStartedEvent event) {
-    if (isOwn(event) && awaitsEndOfRestart) {
-      Thread restarting = Thread.currentThread();
-      inBackground(() -> pollUntil(() -> noteEndOfRestart(restarting)));
+  void beforeOtherListeners(ContextStartedEvent event) {
+    try (var held = mutex.hold()) {
+      if (isOwn(event) && awaitsEndOfRestart) {
+        Thread restarting = Thread.currentThread();
+        inBackground(() -> pollUntil(() -> noteEndOfRestart(restarting)));
+      }
     }
   }
 
-  private synchronized boolean noteEndOfRestart(Thread restarting) {
-    awaitsEndOfRestart &=
-        Stream.of(restarting.getStackTrace()).anyMatch(WorkerLifecycle::isRestart);
-    return !awaitsEndOfRestart;
+  private boolean noteEndOfRestart(Thread restarting) {
+    try (var held = mutex.hold()) {
+      awaitsEndOfRestart &=
+          Stream.of(restarting.getStackTrace()).anyMatch(WorkerLifecycle::isRestart);
+      return !awaitsEndOfRestart;
+    }
   }
 
   @EventListener
@@ -205,17 +217,19 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   @Override
-  public synchronized void start() {
-    isRunning = true;
-    awaitsEndOfRestart = wasStoppedByRestart && context.isRunning();
-    wasStoppedByRestart = false;
-    startInBackground();
+  public void start() {
+    try (var held = mutex.hold()) {
+      isRunning = true;
+      awaitsEndOfRestart = wasStoppedByRestart && context.isRunning();
+      wasStoppedByRestart = false;
+      startInBackground();
+    }
   }
 
   /* No event follows a stop and start by the service's code, also through Spring's processor. */
   @Override
   public void stop(Runnable callback) {
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       wasStoppedByRestart =
           callback.getClass().getNestHost() == DefaultLifecycleProcessor.class
               && StackWalker.getInstance()
@@ -240,39 +254,43 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   @Override
-  public synchronized boolean isRunning() {
-    return isRunning;
+  public boolean isRunning() {
+    try (var held = mutex.hold()) {
+      return isRunning;
+    }
   }
 
   /** One sentence for each set of workers that cannot run jobs at the moment. */
-  synchronized List<String> problems() {
-    Map<String, Workers> all = new TreeMap<>(beans.workers());
-    started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
-    List<String> problems = new ArrayList<>(refusals);
-    hidden.forEach(
-        (bean, sentence) -> {
-          if (!context.getBeanFactory().containsSingleton(bean)) {
-            problems.add(sentence);
-          }
-        });
-    all.forEach(
-        (name, workers) ->
-            workers
-                .failure()
-                .ifPresent(
-                    e ->
-                        problems.add(
-                            "The workers \""
-                                + name
-                                + "\" of this instance are failing: "
-                                + e
-                                + ". Check its log.")));
-    return problems;
+  List<String> problems() {
+    try (var held = mutex.hold()) {
+      Map<String, Workers> all = new TreeMap<>(beans.workers());
+      started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
+      List<String> problems = new ArrayList<>(refusals);
+      hidden.forEach(
+          (bean, sentence) -> {
+            if (!context.getBeanFactory().containsSingleton(bean)) {
+              problems.add(sentence);
+            }
+          });
+      all.forEach(
+          (name, workers) ->
+              workers
+                  .failure()
+                  .ifPresent(
+                      e ->
+                          problems.add(
+                              "The workers \""
+                                  + name
+                                  + "\" of this instance are failing: "
+                                  + e
+                                  + ". Check its log.")));
+      return problems;
+    }
   }
 
   private void becomeReady() {
     boolean wasReady;
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       wasReady = isReady;
       isReady = true;
       startInBackground();
@@ -282,14 +300,17 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private synchronized void startInBackground() {
-    if (isReady && isEnabled && hasHandlers() && !tryToStart()) {
-      inBackground(() -> pollUntil(this::tryToStart));
+  private void startInBackground() {
+    try (var held = mutex.hold()) {
+      if (isReady && isEnabled && hasHandlers() && !tryToStart()) {
+        inBackground(() -> pollUntil(this::tryToStart));
+      }
     }
   }
 
   private static void inBackground(Runnable start) {
-    Thread thread = new Thread(start, "kvorum-start-workers");
+    Thread thread =
+        Daemons.thread("kvorum-start-workers", Daemons.callersLoader(WorkerLifecycle.class), start);
     thread.setDaemon(false); // like the workers, it keeps a service without a web server alive
     thread.start();
   }
@@ -308,14 +329,16 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
    * False while another bean may still be stopped, or a table or queue is not open: a job that used
    * it would lose an attempt.
    */
-  private synchronized boolean tryToStart() {
-    if (isRunning) {
-      if (awaitsEndOfRestart || !context.isRunning() || !beans.unopened().isEmpty()) {
-        return false;
+  private boolean tryToStart() {
+    try (var held = mutex.hold()) {
+      if (isRunning) {
+        if (awaitsEndOfRestart || !context.isRunning() || !beans.unopened().isEmpty()) {
+          return false;
+        }
+        handlers.forEach(handler -> started.computeIfAbsent(handler, this::work));
       }
-      handlers.forEach(handler -> started.computeIfAbsent(handler, this::work));
+      return true;
     }
-    return true;
   }
 
   private Workers work(HandlerMethod handler) {
@@ -327,13 +350,13 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
 
   private void stopTogetherWith(Collection<Workers> others) {
     List<Workers> all = new ArrayList<>(others);
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       isRunning = false;
       all.addAll(started.values());
     }
     all.forEach(workers -> workers.stop(grace));
     all.forEach(workers -> workers.close(grace)); // the first deadline stays
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       started.values().removeAll(all); // only now, so that a concurrent stop waits too
     }
   }

@@ -38,7 +38,7 @@ final class RuntimeRules {
   private enum Use {
     THREAD(
         "Thread\\.<init>",
-        "Daemons\\.(thread|factory)",
+        "Daemons\\.(thread|start|factory|pool)",
         "(Timer|ForkJoinPool|\\w*ThreadPoolExecutor|Daemon)\\.(<init>|commonPool|newBuilder)",
         "Executors\\.\\w+",
         "Cleaner\\.create",
@@ -97,7 +97,10 @@ final class RuntimeRules {
           Map.entry("api.lock.AnnouncedKey", CLOCK),
           Map.entry("api.lock.Claim", CLOCK),
           Map.entry("api.lock.LeaseRenewer", BOTH),
+          Map.entry("api.lock.HeldLock", EnumSet.of(Use.SLEEP)),
+          Map.entry("api.internal.call.Blocking", EnumSet.of(Use.SLEEP)),
           Map.entry("api.internal.call.Daemons", THREAD),
+          Map.entry("api.internal.call.ThreadPool", EnumSet.of(Use.CLOCK, Use.SLEEP)),
           // Future.get with a timeout, over several steps.
           Map.entry("api.internal.call.AsyncCall", CLOCK),
           // A store opens without a node, and these wait for RocksDB.

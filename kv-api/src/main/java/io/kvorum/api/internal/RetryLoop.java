@@ -4,6 +4,7 @@ package io.kvorum.api.internal;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.StackReserve;
@@ -17,8 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class RetryLoop implements BackgroundTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
-  private static final long FIRST_BACKOFF_MILLIS = 100;
-  private static final long MAX_BACKOFF_MILLIS = 10_000;
+  private static final Backoff BACKOFF = Backoff.ofMillis(100, 10_000);
   private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Works for as long as the loop {@link RetryLoop#isRunning}, or until it has to start over. */
@@ -30,7 +30,7 @@ public final class RetryLoop implements BackgroundTask {
   private final ReplicatedKv kv;
   private volatile boolean isClosed;
   private volatile @Nullable Throwable failure;
-  private long backoffMillis = FIRST_BACKOFF_MILLIS; // the loop's thread only
+  private int failuresInARow; // the loop's thread only
 
   private RetryLoop(String name, ReplicatedKv kv, Attempt attempt) {
     this.kv = kv;
@@ -54,7 +54,7 @@ public final class RetryLoop implements BackgroundTask {
   /** Clears the failure and resets the backoff. */
   public void succeeded() {
     failure = null;
-    backoffMillis = FIRST_BACKOFF_MILLIS;
+    failuresInARow = 0;
   }
 
   private void run(Attempt attempt) {
@@ -70,8 +70,7 @@ public final class RetryLoop implements BackgroundTask {
       pauseMillis = 0;
       if (thrown != null && isRunning()) {
         failure = thrown;
-        pauseMillis = backoffMillis;
-        backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+        pauseMillis = TimeUnit.NANOSECONDS.toMillis(BACKOFF.nanos(failuresInARow++));
         ApplicationCode.warn(
             LOG, thread.getName() + " failed; retrying in " + pauseMillis + " ms", thrown);
       }
@@ -91,7 +90,7 @@ public final class RetryLoop implements BackgroundTask {
           "join() was called from the task's own thread: a background task cannot wait for"
               + " itself to finish");
     }
-    Blocking.during(thread::join);
+    boolean unused = Blocking.join(thread, Long.MAX_VALUE);
   }
 
   @Override
@@ -102,23 +101,12 @@ public final class RetryLoop implements BackgroundTask {
       return;
     }
     thread.interrupt();
-    boolean wasInterrupted = false;
     long end = System.nanoTime() + CLOSE_NANOS;
-    while (thread.isAlive() && end - System.nanoTime() > 0) {
-      try {
-        TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
-      } catch (InterruptedException e) {
-        wasInterrupted = true;
-      }
-    }
-    if (thread.isAlive()) {
+    if (!Blocking.despiteInterrupts(() -> Blocking.join(thread, end - System.nanoTime()))) {
       LOG.warn(
           "the background task {} is still running after close(); if it does not stop, take a"
               + " thread dump to see where it is blocked",
           thread.getName());
-    }
-    if (wasInterrupted) {
-      Thread.currentThread().interrupt();
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.function.Function;
 
@@ -16,8 +17,9 @@ import java.util.function.Function;
 public final class Announcement<V> implements AutoCloseable {
 
   private final Function<V, AnnouncedKey> announcer;
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private AnnouncedKey entry;
   private boolean isClosed;
 
@@ -32,11 +34,13 @@ public final class Announcement<V> implements AutoCloseable {
    *
    * @throws IllegalStateException if this announcement or its lease is closed
    */
-  public synchronized void update(V value) {
-    if (isClosed) {
-      throw new IllegalStateException("the announcement is closed");
+  public void update(V value) {
+    try (var held = mutex.hold()) {
+      if (isClosed) {
+        throw new IllegalStateException("the announcement is closed");
+      }
+      entry = announcer.apply(value);
     }
-    entry = announcer.apply(value);
   }
 
   /**
@@ -45,10 +49,12 @@ public final class Announcement<V> implements AutoCloseable {
    * does nothing.
    */
   @Override
-  public synchronized void close() {
-    StackReserve.check();
-    isClosed = true;
-    AnnouncedKey last = entry;
-    last.renewer.runAndAwait(last::close, last.left);
+  public void close() {
+    try (var held = mutex.hold()) {
+      StackReserve.check();
+      isClosed = true;
+      AnnouncedKey last = entry;
+      last.renewer.runAndAwait(last::close, last.left);
+    }
   }
 }

@@ -7,6 +7,8 @@ import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Backoff;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LockKeys.Seat;
@@ -51,7 +53,7 @@ public final class HeldLock implements Guard, AutoCloseable {
   /** How long a renewal may take to end a doubt: enough for an election. */
   private static final long MAX_DOUBT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final long MAX_POLL_MILLIS = 100;
+  private static final Backoff POLLS = Backoff.ofMillis(1, 100);
 
   private final Claim claim;
   private final SeatKey seat;
@@ -95,22 +97,21 @@ public final class HeldLock implements Guard, AutoCloseable {
    * may then have been suspended, so the call waits for one renewal, ignoring interrupts. Without
    * an answer in ten seconds the lock is lost.
    */
-  public synchronized boolean isHeld() {
-    boolean isInterrupted = false;
-    long millis = 1;
-    while (mayBeHeld() && inDoubtSince != null) {
-      claim.renewer.renewIfDue();
-      try {
-        wait(millis); // the validity is shared, and does not know its locks
-      } catch (InterruptedException e) {
-        isInterrupted = true;
-      }
-      millis = Math.min(2 * millis, MAX_POLL_MILLIS);
-    }
-    if (isInterrupted) {
-      Thread.currentThread().interrupt();
-    }
-    return state == State.HELD;
+  public boolean isHeld() {
+    return Blocking.despiteInterrupts(
+        () -> {
+          for (int polls = 0; isInDoubt(); polls++) {
+            claim.renewer.renewIfDue();
+            TimeUnit.NANOSECONDS.sleep(POLLS.nanos(polls)); // the validity does not know its locks
+          }
+          synchronized (this) {
+            return state == State.HELD;
+          }
+        });
+  }
+
+  private synchronized boolean isInDoubt() {
+    return mayBeHeld() && inDoubtSince != null;
   }
 
   /** As {@link #isHeld}, but true while in doubt. Never waits. */

@@ -12,8 +12,10 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
 import io.kvorum.api.internal.lock.LeaseStep;
@@ -33,10 +35,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -59,12 +59,12 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private static final int RENEWALS_PER_LIFE = 3;
   private static final int TICKS_PER_LIFE = 20;
   private static final long MAX_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final int MAX_DOUBLINGS = 8;
+  private static final Backoff BACKOFF = Backoff.ofMillis(2, 500);
 
   /** Shared by all leases of the process. */
   private static final Executor CALLBACKS =
-      Executors.newCachedThreadPool(Daemons.factory("kvorum-lease-callback", Daemons.OWN_LOADER));
+      new ThreadPool(
+          ThreadPool.UNBOUNDED, Daemons.factory("kvorum-lease-callback", Daemons.OWN_LOADER));
 
   // immutable after construction
   final ReplicatedKv kv;
@@ -78,7 +78,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private final SkippedTime skipped;
   private final long tickNanos;
   private final ClassLoader loader;
-  private final ScheduledThreadPoolExecutor thread;
+  private final ThreadPool thread;
   private final TransactionChannel transactions;
 
   /* Ids rise, so claims that one commit queues keep the order of their calls. */
@@ -109,9 +109,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, MAX_TICK_NANOS);
     this.loader = Daemons.taskLoader(store.classLoader());
-    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.factory("kvorum-lease", loader));
-    thread.setRemoveOnCancelPolicy(true);
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.thread = new ThreadPool(1, Daemons.factory("kvorum-lease", loader));
     this.transactions = new TransactionChannel(this, kv, log);
     this.announcementsChecked = now();
     skipped.add(this);
@@ -189,20 +187,14 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   /** As {@link #run}, after a delay; returns null if the lease has ended. */
   @Nullable Future<?> later(long nanos, Runnable task) {
     try {
-      return thread.schedule(() -> reporting(task), nanos, TimeUnit.NANOSECONDS);
+      return thread.schedule(
+          () -> {
+            task.run();
+            reportLosses();
+          },
+          nanos);
     } catch (RejectedExecutionException e) {
       return null;
-    }
-  }
-
-  private void reporting(Runnable task) {
-    try {
-      task.run();
-      reportLosses();
-    } catch (Throwable e) { // the executor would hide the error in a future
-      Thread.currentThread()
-          .getUncaughtExceptionHandler()
-          .uncaughtException(Thread.currentThread(), e);
     }
   }
 
@@ -317,7 +309,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     } else if (entry.isLeaving && (isTimedOut(entry.leavingSince) || !mayPass(why))) {
       entry.left.complete(null);
     }
-    long backoff = FIRST_BACKOFF_NANOS << Math.min(entry.failures++, MAX_DOUBLINGS);
+    long backoff = BACKOFF.nanos(entry.failures++);
     var unused = later(Math.min(backoff, tickNanos), () -> again(entry));
   }
 
@@ -399,7 +391,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
         groups.values().stream().anyMatch(LogChannel::isUnderWay)
             || entries.values().stream().anyMatch(entry -> entry.isSending);
     if (isBusy && !hasStopped()) {
-      var unused = later(FIRST_BACKOFF_NANOS, () -> settle(now(), settled));
+      var unused = later(BACKOFF.nanos(0), () -> settle(now(), settled));
     } else {
       settled.complete(null);
     }

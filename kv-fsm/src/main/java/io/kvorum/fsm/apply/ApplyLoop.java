@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
@@ -14,8 +15,7 @@ import io.kvorum.fsm.wire.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -73,8 +73,6 @@ public final class ApplyLoop {
   /* Far more than the way from Ratis's log to here takes, far less than a slow disk's fsync. */
   private static final long GATHER_NANOS = 1_000_000;
 
-  private static final long IDLE_SECONDS = 5;
-
   private static final Logger LOG = LoggerFactory.getLogger(ApplyLoop.class);
 
   // Immutable after construction.
@@ -106,19 +104,7 @@ public final class ApplyLoop {
     this.committed = committed;
     this.name = name;
     this.queue = new ApplyQueue(limits, this::expected, GATHER_NANOS);
-    this.worker =
-        new ThreadPoolExecutor(
-            0,
-            1,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            work -> {
-              Thread thread = new Thread(work, name);
-              thread.setDaemon(true);
-              return thread;
-            },
-            new ThreadPoolExecutor.DiscardPolicy()); // a close refuses what is queued
+    this.worker = Daemons.pool(name, 1);
   }
 
   /* Only where a batch costs an fsync does it pay to wait for committed entries. */
@@ -147,12 +133,16 @@ public final class ApplyLoop {
     if (item.position().index() == committed.getAsLong() && applying.tryLock()) {
       applyQueued(false);
     } else if (!isRequested.getAndSet(true)) {
-      worker.execute(
-          () -> {
-            applying.lock();
-            isRequested.set(false);
-            applyQueued(true);
-          });
+      try {
+        worker.execute(
+            () -> {
+              applying.lock();
+              isRequested.set(false);
+              applyQueued(true);
+            });
+      } catch (RejectedExecutionException closed) {
+        // the close has refused the entry
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLoop;
 import io.kvorum.fsm.apply.TwinStore;
@@ -17,9 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -66,7 +65,6 @@ public final class Checkpointer {
   private static final long APPLY_TIMEOUT_MILLIS = 60_000;
   private static final long TURN_TIMEOUT_MILLIS = 60_000;
   private static final long UNLIMITED_MILLIS = TimeUnit.DAYS.toMillis(365);
-  private static final long IDLE_SECONDS = 5;
   private static final long AGAIN_NANOS = 10_000_000;
 
   // Immutable after construction.
@@ -83,18 +81,7 @@ public final class Checkpointer {
   private final AtomicLong receivedParts = new AtomicLong();
   private final ReentrantLock entrance = new ReentrantLock(); // of entries; taken after the turn
   private final ReentrantLock turn = new ReentrantLock(); // one at a time works on the checkpoints
-  private final ExecutorService worker =
-      new ThreadPoolExecutor(
-          0,
-          1,
-          IDLE_SECONDS,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          work -> {
-            Thread thread = new Thread(work, "kvorum-checkpoint");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ExecutorService worker = Daemons.pool("kvorum-checkpoint", 1);
 
   /** Index of the last entry handed over. Below what the store holds, as it is being skipped. */
   private volatile long handedOver;
@@ -333,7 +320,8 @@ public final class Checkpointer {
     AtomicReference<String> why = new AtomicReference<>("it is not finished");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     Thread timer = // that of CompletableFuture would keep the class loader of an application
-        new Thread(
+        Daemons.start(
+            "kvorum-checkpoint-timeout",
             () -> {
               while (!taken.isDone() && end - System.nanoTime() > 0) {
                 LockSupport.parkNanos(end - System.nanoTime());
@@ -341,31 +329,25 @@ public final class Checkpointer {
               taken.completeExceptionally(
                   new UnavailableException(
                       "no checkpoint was taken within " + timeoutMillis + " ms: " + why, null));
-            },
-            "kvorum-checkpoint-timeout");
-    timer.setDaemon(true);
+            });
     var unused = taken.whenComplete((position, error) -> LockSupport.unpark(timer));
-    timer.start();
-    Thread taker =
-        new Thread(
-            () -> {
+    Daemons.start(
+        "kvorum-checkpoint-now",
+        () -> {
+          try {
+            while (!taken.isDone()) {
               try {
-                while (!taken.isDone()) {
-                  try {
-                    take(millisUntil(end)).ifPresent(taken::complete);
-                    why.set("nothing was applied yet");
-                  } catch (IOException e) {
-                    why.set(DiskError.reason(e));
-                  }
-                  LockSupport.parkNanos(AGAIN_NANOS);
-                }
-              } catch (RuntimeException | Error e) {
-                taken.completeExceptionally(e);
+                take(millisUntil(end)).ifPresent(taken::complete);
+                why.set("nothing was applied yet");
+              } catch (IOException e) {
+                why.set(DiskError.reason(e));
               }
-            },
-            "kvorum-checkpoint-now");
-    taker.setDaemon(true);
-    taker.start();
+              LockSupport.parkNanos(AGAIN_NANOS);
+            }
+          } catch (RuntimeException | Error e) {
+            taken.completeExceptionally(e);
+          }
+        });
     return taken;
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -33,11 +34,8 @@ final class FlushAlarms {
    */
   static synchronized void set(Runnable alarm, long dueNanos) {
     if (!isRunning) {
-      Thread thread = new Thread(FlushAlarms::run, THREAD_NAME);
-      thread.setDaemon(true);
       // It may outlive the application whose write has started it.
-      thread.setContextClassLoader(FlushAlarms.class.getClassLoader());
-      thread.start();
+      Daemons.thread(THREAD_NAME, Daemons.OWN_LOADER, FlushAlarms::run).start();
       isRunning = true;
     }
     DUE.put(alarm, dueNanos);

@@ -3,6 +3,9 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.FlushSchedule;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.store.rocks.db.FailStop;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +34,9 @@ final class Flusher implements AutoCloseable {
   private final FailStop failStop;
   private final Runnable flush;
   private final Runnable alarm = this::flushIfDue;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this.
+  // Guarded by mutex.
   private long bytes; // written since the last flush began
   private long entries;
   private long oldestNanos; // of those, when bytes is not 0
@@ -56,16 +60,14 @@ final class Flusher implements AutoCloseable {
    *
    * @throws StoreFailedException if the flush has failed, or takes longer than it may
    */
-  synchronized void awaitRoom() {
-    failStop.check();
-    if (!flushing || !isFull()) {
-      return;
-    }
-    boolean interrupted = false;
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_FLUSH_SECONDS);
-    while (flushing && isFull() && !closed) {
-      long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-      if (left <= 0) {
+  void awaitRoom() {
+    try (var held = mutex.hold()) {
+      failStop.check();
+      if (!flushing || !isFull()) {
+        return;
+      }
+      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_FLUSH_SECONDS);
+      if (!Blocking.despiteInterrupts(() -> hasRoomBy(end))) { // a write is not given up half way
         throw failStop.fail(
             new StoreFailedException(
                 "a flush did not finish within "
@@ -73,28 +75,32 @@ final class Flusher implements AutoCloseable {
                     + " s; check whether the disk hangs",
                 null));
       }
-      try {
-        wait(left);
-      } catch (InterruptedException e) {
-        interrupted = true; // a write is not given up half way; the caller sees the flag
+      failStop.check();
+    }
+  }
+
+  private boolean hasRoomBy(long end) throws InterruptedException {
+    while (flushing && isFull() && !closed) {
+      if (end - System.nanoTime() <= 0) {
+        return false;
       }
+      mutex.await(end - System.nanoTime());
     }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    failStop.check();
+    return true;
   }
 
   /** Counts a write that only the memtable has. */
-  synchronized void wrote(long moreBytes, long moreEntries) {
-    boolean isFirst = bytes == 0;
-    if (isFirst) {
-      oldestNanos = System.nanoTime();
-    }
-    bytes += moreBytes;
-    entries += moreEntries;
-    if (isFirst || isFull()) {
-      flushIfDue();
+  void wrote(long moreBytes, long moreEntries) {
+    try (var held = mutex.hold()) {
+      boolean isFirst = bytes == 0;
+      if (isFirst) {
+        oldestNanos = System.nanoTime();
+      }
+      bytes += moreBytes;
+      entries += moreEntries;
+      if (isFirst || isFull()) {
+        flushIfDue();
+      }
     }
   }
 
@@ -103,27 +109,26 @@ final class Flusher implements AutoCloseable {
   }
 
   /** Begins a flush, or sets the alarm for it. The end of a running flush calls this again. */
-  private synchronized void flushIfDue() {
-    if (closed || flushing || bytes == 0) {
-      return;
-    }
-    long due = oldestNanos + schedule.maxAge().toNanos();
-    try {
-      if (isFull() || due - System.nanoTime() <= 0) {
-        begin();
-      } else {
-        FlushAlarms.set(alarm, due);
+  private void flushIfDue() {
+    try (var held = mutex.hold()) {
+      if (closed || flushing || bytes == 0) {
+        return;
       }
-    } catch (RuntimeException | Error e) { // the process can have no further thread
-      fail(e);
+      long due = oldestNanos + schedule.maxAge().toNanos();
+      try {
+        if (isFull() || due - System.nanoTime() <= 0) {
+          begin();
+        } else {
+          FlushAlarms.set(alarm, due);
+        }
+      } catch (RuntimeException | Error e) { // the process can have no further thread
+        fail(e);
+      }
     }
   }
 
   private void begin() {
-    Thread started = new Thread(this::run, "kvorum-flush-" + name);
-    started.setDaemon(true);
-    started.start();
-    thread = started;
+    thread = Daemons.start("kvorum-flush-" + name, this::run);
     flushing = true;
     bytes = 0;
     entries = 0;
@@ -147,20 +152,26 @@ final class Flusher implements AutoCloseable {
     stop();
   }
 
-  private synchronized void ended() {
-    flushing = false;
-    flushIfDue();
-    notifyAll();
+  private void ended() {
+    try (var held = mutex.hold()) {
+      flushing = false;
+      flushIfDue();
+      mutex.signalAll();
+    }
   }
 
-  private synchronized void stop() {
-    closed = true;
-    FlushAlarms.cancel(alarm);
-    notifyAll();
+  private void stop() {
+    try (var held = mutex.hold()) {
+      closed = true;
+      FlushAlarms.cancel(alarm);
+      mutex.signalAll();
+    }
   }
 
-  private synchronized @Nullable Thread lastThread() {
-    return thread;
+  private @Nullable Thread lastThread() {
+    try (var held = mutex.hold()) {
+      return thread;
+    }
   }
 
   /**
@@ -175,19 +186,8 @@ final class Flusher implements AutoCloseable {
     if (last == null) {
       return;
     }
-    boolean interrupted = false;
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_FLUSH_SECONDS);
-    while (last.isAlive() && System.nanoTime() - deadline < 0) {
-      try {
-        last.join(TimeUnit.SECONDS.toMillis(1));
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    if (last.isAlive()) {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(MAX_FLUSH_SECONDS);
+    if (!Blocking.despiteInterrupts(() -> Blocking.join(last, end - System.nanoTime()))) {
       throw failStop.fail(
           new StoreFailedException(
               "cannot close the store: a flush did not finish within "

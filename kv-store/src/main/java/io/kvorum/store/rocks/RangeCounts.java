@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -59,6 +61,7 @@ final class RangeCounts {
   private final BlockMap blocks = new BlockMap();
   private final BlockMap edges = new BlockMap();
   private final List<Walk> walks = new ArrayList<>();
+  private volatile CountDownLatch nextStop = new CountDownLatch(1); // of any walk
 
   RangeCounts(long maxBytes, int blockKeys) {
     this.maxBytes = maxBytes;
@@ -119,12 +122,10 @@ final class RangeCounts {
   }
 
   /** Gives the walk at a bound time to get ahead. Ends early when a walk stops. */
-  @SuppressWarnings("WaitNotInLoop") // the caller looks again
-  synchronized void awaitWalkFrom(byte[] bound, boolean reverse, long millis) {
+  void awaitWalkFrom(byte[] bound, boolean reverse, long millis) {
+    CountDownLatch stop = nextStop;
     try {
-      if (isWalkedFrom(bound, reverse)) {
-        wait(millis);
-      }
+      boolean unused = isWalkedFrom(bound, reverse) && stop.await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -228,7 +229,8 @@ final class RangeCounts {
       synchronized (RangeCounts.this) {
         if (position != null) {
           position = null;
-          RangeCounts.this.notifyAll();
+          nextStop.countDown();
+          nextStop = new CountDownLatch(1);
         }
       }
     }

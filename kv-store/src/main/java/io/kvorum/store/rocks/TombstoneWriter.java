@@ -2,6 +2,8 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TombstoneWriter {
   private static final long MAX_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final long CLOSE_MILLIS = 30_000;
+  private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
    * How tombstones are written. Tests choose small steps, and take them when they like.
@@ -50,10 +52,7 @@ final class TombstoneWriter {
   void resume() {
     boolean stands = !live.get().prefixDeletes().standing().deletes().isEmpty();
     if (stands && pace.hasThread() && !isRunning) {
-      Thread started = new Thread(this::run, "kvorum-tombstones-" + name);
-      started.setDaemon(true);
-      started.start();
-      thread = started;
+      thread = Daemons.start("kvorum-tombstones-" + name, this::run);
       isRunning = true;
     }
   }
@@ -85,7 +84,7 @@ final class TombstoneWriter {
     Thread last = thread;
     try {
       if (last != null && !last.equals(Thread.currentThread())) {
-        last.join(CLOSE_MILLIS);
+        boolean unused = Blocking.join(last, CLOSE_NANOS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -42,23 +43,10 @@ final class WriteMutex {
   void lock() {
     StackReserve.check();
     checkNotHeld();
-    boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          if (lock.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-            return;
-          }
-        } catch (InterruptedException e) {
-          interrupted = true; // a write is not given up half way; the caller sees the flag
-        }
-        if (users.isClosed()) {
-          throw users.closedException();
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
+    // A write is not given up half way.
+    while (!Blocking.despiteInterrupts(() -> lock.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS))) {
+      if (users.isClosed()) {
+        throw users.closedException();
       }
     }
   }

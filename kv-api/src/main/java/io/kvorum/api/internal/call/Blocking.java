@@ -35,6 +35,8 @@ public final class Blocking {
     void await() throws InterruptedException;
   }
 
+  private static final Backoff JOIN_POLLS = Backoff.ofMillis(1, 100);
+
   private Blocking() {}
 
   /** As {@link CompletableFuture#join}. */
@@ -61,6 +63,44 @@ public final class Blocking {
       await(pending, false, time, unit);
     }
     return future.get(time, unit);
+  }
+
+  /**
+   * Waits up to the given time for the end of a thread, and returns whether it has ended. A virtual
+   * thread polls, because {@link Thread#join} waits in a monitor.
+   */
+  public static boolean join(Thread thread, long nanos) throws InterruptedException {
+    if (!isVirtual()) {
+      during(() -> TimeUnit.NANOSECONDS.timedJoin(thread, nanos));
+    }
+    long left = isVirtual() ? nanos : 0;
+    for (int polls = 0; left > 0 && thread.isAlive(); polls++) {
+      long pause = Math.min(left, JOIN_POLLS.nanos(polls));
+      TimeUnit.NANOSECONDS.sleep(pause);
+      left -= pause;
+    }
+    return !thread.isAlive();
+  }
+
+  /**
+   * Begins the wait again after each interrupt, and sets the thread's flag at the end. A wait with
+   * a limit computes the rest of its time.
+   */
+  public static <T extends @Nullable Object> T despiteInterrupts(Wait<T> wait) {
+    boolean isInterrupted = false;
+    try {
+      while (true) {
+        try {
+          return wait.await();
+        } catch (InterruptedException e) {
+          isInterrupted = true;
+        }
+      }
+    } finally {
+      if (isInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** Runs the wait once. A pool gets a spare thread meanwhile, if it has one to give. */
@@ -92,6 +132,11 @@ public final class Blocking {
         });
   }
 
+  /** Whether the calling thread is virtual. Java 17 has no method for that. */
+  public static boolean isVirtual() {
+    return Thread.currentThread().getClass().getName().equals("java.lang.VirtualThread");
+  }
+
   static boolean isInPool() {
     return Thread.currentThread() instanceof ForkJoinWorkerThread;
   }
@@ -106,18 +151,7 @@ public final class Blocking {
    */
 
   static void awaitUninterruptibly(CompletableFuture<?> future, boolean needsSpare) {
-    boolean interrupted = false;
-    for (boolean hasEnded = false; !hasEnded; ) {
-      try {
-        await(future, needsSpare);
-        hasEnded = true;
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    boolean unused = despiteInterrupts(() -> timesOut(future, needsSpare, Long.MAX_VALUE));
   }
 
   static void await(CompletableFuture<?> future, boolean needsSpare) throws InterruptedException {

@@ -1,32 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.call;
 
+import java.security.PrivilegedAction;
 import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the library's threads, and chooses their context class loaders. A thread would otherwise
- * inherit the loader of whichever caller made it start. In the common pool that is the system's
- * loader, which does not see the classes of a Spring Boot jar or of a web application.
+ * Creates the library's threads, and chooses their context class loaders. A thread inherits nothing
+ * from the caller that happens to start it: no thread-local value, JAAS subject, group or priority.
+ * The loader of a caller in the common pool, for example, does not see the classes of a Spring Boot
+ * jar or of a web application.
  */
 public final class Daemons {
 
   /** For a thread that the whole process shares. It must not keep an application's classes. */
   public static final ClassLoader OWN_LOADER = Daemons.class.getClassLoader();
 
+  private static final ThreadGroup ROOT = rootOf(Thread.currentThread().getThreadGroup());
+
   private Daemons() {}
 
+  private static ThreadGroup rootOf(ThreadGroup group) {
+    return group.getParent() == null ? group : rootOf(group.getParent());
+  }
+
   /** A daemon thread that is not started yet. */
+  @SuppressWarnings({"removal", "ThreadPriorityCheck"})
   public static Thread thread(String name, ClassLoader loader, Runnable task) {
-    Thread thread = new Thread(task, name);
+    PrivilegedAction<Thread> create = () -> new Thread(ROOT, task, name, 0, false);
+    // Up to JDK 23, a thread keeps the access control context of its creator, with the subject.
+    Thread thread =
+        Runtime.version().feature() < 24
+            ? java.security.AccessController.doPrivileged(create)
+            : create.run();
     thread.setDaemon(true);
+    thread.setPriority(Thread.NORM_PRIORITY);
     thread.setContextClassLoader(loader);
+    return thread;
+  }
+
+  /** Starts a daemon thread that has the {@linkplain #callersLoader caller's loader}. */
+  public static Thread start(String name, Runnable task) {
+    Thread thread = thread(name, callersLoader(Daemons.class), task);
+    thread.start();
     return thread;
   }
 
   /** Creates daemon threads of one name. */
   public static ThreadFactory factory(String name, ClassLoader loader) {
     return task -> thread(name, loader, task);
+  }
+
+  /** A pool whose threads have the {@linkplain #callersLoader loader} of this call. */
+  public static ThreadPool pool(String name, int size) {
+    return new ThreadPool(size, factory(name, callersLoader(Daemons.class)));
   }
 
   /** The calling thread's loader if it sees this class of Kvorum; otherwise that of the class. */

@@ -7,6 +7,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.GroupsBackup;
@@ -14,10 +15,10 @@ import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
+import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -115,7 +116,7 @@ public final class GroupsArchiver extends GroupsBackup {
     this.scheduler = scheduler;
     this.progress = new Progress(folder, scheduler);
     this.whenClosed = whenClosed;
-    this.thread = scheduler.thread("kvorum-" + node + "-backup", this::run);
+    this.thread = scheduler.thread("kvorum-" + node + "-backup", Stage.observed(this::run));
   }
 
   /**
@@ -415,14 +416,9 @@ public final class GroupsArchiver extends GroupsBackup {
   public void close() {
     StackReserve.checkStep();
     closing.countDown();
+    long end = scheduler.nanos() + TimeUnit.MINUTES.toNanos(1);
     boolean unused =
-        Waiting.despiteInterrupts(
-            TimeUnit.MINUTES.toNanos(1),
-            scheduler,
-            nanos -> {
-              TimeUnit.NANOSECONDS.timedJoin(thread, nanos);
-              return !thread.isAlive();
-            });
+        Blocking.despiteInterrupts(() -> Blocking.join(thread, end - scheduler.nanos()));
     whenClosed.accept(this);
   }
 }

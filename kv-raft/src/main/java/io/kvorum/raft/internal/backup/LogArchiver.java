@@ -23,6 +23,7 @@ import io.kvorum.raft.internal.backup.format.LogFile;
 import io.kvorum.raft.internal.backup.format.LogRun;
 import io.kvorum.raft.internal.backup.format.Positions;
 import io.kvorum.raft.internal.backup.format.RestorePlan;
+import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.backup.storage.ObjectStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -110,7 +111,7 @@ public final class LogArchiver extends ContinuousBackup {
     this.check = check;
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
-    this.worker = scheduler.worker("kvorum-" + replica + "-backup", this::run);
+    this.worker = scheduler.worker("kvorum-" + replica + "-backup", Stage.observed(this::run));
   }
 
   /** Begins to archive a group of other nodes, as one of all groups. */

@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -115,7 +116,8 @@ final class RegularBackups {
     boolean isWriting = writer != null && writer.isAlive();
     boolean rests = problem != null && scheduler.nanos() - failedNanos < pause().toNanos();
     if (isDue() && !isWriting && !rests) {
-      Thread next = scheduler.thread("kvorum-" + replica + "-backup-all", this::write);
+      Thread next =
+          scheduler.thread("kvorum-" + replica + "-backup-all", Stage.observed(this::write));
       next.start();
       writer = next;
     }

@@ -74,8 +74,15 @@ public final class CallThreads implements UserCode {
       ending.run();
     } finally {
       GATHERED.set(null);
-      gathered.forEach(
-          (threads, tasks) -> threads.users.executeAll(tasks).forEach(threads::runForUser));
+      gathered.forEach(CallThreads::runAllForUser);
+    }
+  }
+
+  private void runAllForUser(List<Runnable> tasks) {
+    try {
+      users.executeAll(tasks);
+    } catch (RejectedExecutionException e) {
+      tasks.forEach(this::runForUser);
     }
   }
 
@@ -204,13 +211,13 @@ public final class CallThreads implements UserCode {
 
   /* Below the bound, slow callbacks would have got more threads: the call may just be late. */
   private String whyNotBegun() {
-    return users.getActiveCount() >= MOST
+    return users.load().busy() >= MOST
         ? "all "
             + MOST
             + " threads for callbacks of asynchronous calls are busy, because some callbacks are"
             + " slow or blocked; run such callbacks on your own executor"
         : "the call timed out before its next step could begin; "
-            + users.getQueue().size()
+            + users.load().queued()
             + " tasks were waiting for the threads of asynchronous calls";
   }
 

@@ -5,16 +5,15 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -26,34 +25,39 @@ import org.slf4j.LoggerFactory;
 final class Threads {
 
   private static final Logger LOG = LoggerFactory.getLogger(Threads.class);
-  private static final long IDLE_SECONDS = 10;
   private static final long YEAR_SECONDS = 365L * 24 * 3600;
 
   private Threads() {}
 
   static Thread create(String name, ClassLoader loader, Runnable task, TaskFailures failures) {
-    Thread thread = Daemons.thread(name, loader, task);
-    thread.setUncaughtExceptionHandler(failures);
+    Thread thread = Daemons.thread(name, loader, () -> run(task, failures));
+    thread.setUncaughtExceptionHandler(failures); // for code that reports a failure and goes on
     return thread;
   }
 
+  private static void run(Runnable task, TaskFailures failures) {
+    try {
+      task.run();
+    } catch (Throwable e) {
+      failures.report(Thread.currentThread().getName(), e);
+    }
+  }
+
   static ExecutorService pool(int threads, ThreadFactory factory) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    return new ThreadPool(threads, factory);
   }
 
   static ExecutorService onDemand(ThreadFactory factory) {
-    return new ThreadPoolExecutor(
-        0,
-        Integer.MAX_VALUE,
-        IDLE_SECONDS,
-        TimeUnit.SECONDS,
-        new SynchronousQueue<>(),
-        factory,
-        (task, pool) -> task.run());
+    return new ThreadPool(ThreadPool.UNBOUNDED, factory) {
+      @Override
+      public void execute(Runnable task) {
+        try {
+          super.execute(task);
+        } catch (RejectedExecutionException e) {
+          task.run();
+        }
+      }
+    };
   }
 
   static <T> T call(Supplier<T> work, Executor thread, Ticker ticker, boolean endsAtExit) {

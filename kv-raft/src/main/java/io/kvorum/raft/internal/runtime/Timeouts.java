@@ -2,9 +2,9 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -15,28 +15,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class Timeouts {
 
-  private static final long IDLE_SECONDS = 5;
-  private static final ScheduledThreadPoolExecutor TIMER =
-      new ScheduledThreadPoolExecutor(
+  private static final ThreadPool TIMER =
+      new ThreadPool(
           1, task -> Threads.create("kvorum-timeouts", Daemons.OWN_LOADER, task, TaskFailures.ALL));
-
-  static {
-    TIMER.setRemoveOnCancelPolicy(true);
-    TIMER.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-    TIMER.allowCoreThreadTimeOut(true);
-  }
 
   private Timeouts() {}
 
   static Future<?> schedule(Runnable task, long nanos) {
-    return TIMER.schedule(task, nanos, TimeUnit.NANOSECONDS);
+    return TIMER.schedule(task, nanos);
   }
 
   /** Runs the action after a time, unless the future is done before. Returns the future. */
   static <T extends @Nullable Object> CompletableFuture<T> unlessDone(
       CompletableFuture<T> future, long time, TimeUnit unit, Runnable action) {
     if (!future.isDone()) {
-      Future<?> alarm = TIMER.schedule(action, time, unit);
+      Future<?> alarm = schedule(action, unit.toNanos(time));
       var unused = future.handle((result, error) -> alarm.cancel(false));
     }
     return future;

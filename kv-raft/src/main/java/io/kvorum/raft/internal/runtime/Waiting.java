@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -66,47 +67,15 @@ public final class Waiting {
    */
   public static boolean untilDone(CompletableFuture<?> future, long seconds, Ticker ticker) {
     long end = ticker.nanos() + TimeUnit.SECONDS.toNanos(seconds);
-    boolean interrupted = false;
-    try {
-      while (!future.isDone() && end - ticker.nanos() > 0) {
-        try {
-          Object unused = Blocking.get(future, end - ticker.nanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-          interrupted = true;
-        } catch (ExecutionException | TimeoutException e) {
-          // isDone tells
-        }
-      }
-      return future.isDone();
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
-  /** Waits for up to the given time, and returns whether the awaited thing has happened. */
-  public interface TimedWait {
-    boolean await(long nanos) throws InterruptedException;
-  }
-
-  /** Repeats a wait that is interrupted, for the rest of its time; sets the flag afterwards. */
-  public static boolean despiteInterrupts(long nanos, Ticker ticker, TimedWait wait) {
-    long end = ticker.nanos() + nanos;
-    boolean interrupted = false;
-    try {
-      for (long left = nanos; ; left = Math.max(0, end - ticker.nanos())) {
-        try {
-          return wait.await(left);
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    return Blocking.despiteInterrupts(
+        () -> {
+          try {
+            Object unused = Blocking.get(future, end - ticker.nanos(), TimeUnit.NANOSECONDS);
+          } catch (ExecutionException | TimeoutException | CancellationException e) {
+            // isDone tells
+          }
+          return future.isDone();
+        });
   }
 
   /** The exception itself, with this thread's stack, if it is one of ours; else wrapped. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.Blocking;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -125,8 +126,9 @@ public final class Worker implements AutoCloseable {
     synchronized (this) {
       end = ended;
     }
-    return Waiting.despiteInterrupts(
-        unit.toNanos(time), scheduler, nanos -> end.await(nanos, TimeUnit.NANOSECONDS));
+    long limit = scheduler.nanos() + unit.toNanos(time);
+    return Blocking.despiteInterrupts(
+        () -> end.await(limit - scheduler.nanos(), TimeUnit.NANOSECONDS));
   }
 
   /** Asks the task to stop, and waits up to 30 s for its end. The task itself does not wait. */

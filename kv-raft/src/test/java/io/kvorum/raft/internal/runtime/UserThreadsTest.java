@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -21,15 +22,22 @@ class UserThreadsTest {
   @Test
   void aTaskWaitsUntilAThreadCanStart() throws Exception {
     ManualClock clock = new ManualClock();
-    UserThreads threads = new UserThreads("scarce", 1, 4, clock.scheduler());
-    var working = threads.getThreadFactory();
-    threads.setThreadFactory(
-        task -> {
-          throw new OutOfMemoryError("unable to create native thread");
-        });
+    AtomicBoolean isScarce = new AtomicBoolean(true);
+    Scheduler scheduler = clock.scheduler();
+    UserThreads threads =
+        new UserThreads(
+            work -> {
+              if (isScarce.get()) {
+                throw new OutOfMemoryError("unable to create native thread");
+              }
+              return scheduler.thread("scarce", work);
+            },
+            1,
+            4,
+            scheduler);
     Future<String> task = threads.submit(() -> "done");
     clock.advance(Duration.ofSeconds(1));
-    threads.setThreadFactory(working);
+    isScarce.set(false);
     clock.advance(Duration.ofMillis(10));
     assertThat(task.get(1, TimeUnit.MINUTES)).isEqualTo("done");
     threads.shutdown();
@@ -51,7 +59,7 @@ class UserThreadsTest {
               });
         }
         pollUntil(clock, () -> all.getCount() == 0);
-        assertThat(threads.getPoolSize()).isGreaterThanOrEqualTo(WAITING);
+        assertThat(threads.load().threads()).isGreaterThanOrEqualTo(WAITING);
         mayEnd.countDown();
         pollUntil(
             clock,
@@ -59,7 +67,7 @@ class UserThreadsTest {
               for (int i = 0; i < 2 * FEW; i++) {
                 threads.execute(() -> {});
               }
-              return threads.getPoolSize() <= 2 * FEW;
+              return threads.load().threads() <= 2 * FEW;
             });
       }
       threads.shutdown();

@@ -8,6 +8,7 @@ import static io.kvorum.records.internal.queue.QueueStore.JOB;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Schema;
@@ -50,9 +51,7 @@ public final class DetailsSweep {
     long now = System.nanoTime();
     if (thread == null || (hasWork && now - startedAt >= PERIOD_NANOS && !thread.isAlive())) {
       startedAt = now;
-      thread = new Thread(this::run, "kvorum-queue-" + queue.name + "-sweep");
-      thread.setDaemon(true);
-      thread.start();
+      thread = Daemons.start("kvorum-queue-" + queue.name + "-sweep", this::run);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +72,8 @@ final class BackgroundWork {
   }
 
   private static void addHook() {
-    Thread thread = new Thread(BackgroundWork::endMerges, "kvorum-end-merges");
+    Thread thread =
+        Daemons.thread("kvorum-end-merges", Daemons.OWN_LOADER, BackgroundWork::endMerges);
     try {
       Runtime.getRuntime().addShutdownHook(thread);
       hook = thread;

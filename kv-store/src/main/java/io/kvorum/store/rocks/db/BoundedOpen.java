@@ -3,14 +3,14 @@ package io.kvorum.store.rocks.db;
 
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Daemons;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +35,7 @@ public final class BoundedOpen {
   static final Duration BOUND = Duration.ofMinutes(2);
 
   private static final long FIRST_NOTE_SECONDS = 30;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private BoundedOpen() {}
 
@@ -60,34 +61,26 @@ public final class BoundedOpen {
   static <T extends AutoCloseable> T open(Path dir, Duration bound, Opener<T> opener)
       throws RocksDBException {
     CompletableFuture<T> opened = new CompletableFuture<>();
-    Thread thread = new Thread(() -> run(opener, opened), "kvorum-open " + dir.getFileName());
-    thread.setDaemon(true);
     long begin = System.nanoTime();
-    thread.start();
-    boolean interrupted = false;
+    Thread thread = Daemons.start("kvorum-open " + dir.getFileName(), () -> run(opener, opened));
     long noteAfter = FIRST_NOTE_SECONDS;
-    try {
-      while (true) {
-        try {
-          return Blocking.get(opened, 100, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-          interrupted = true;
-        } catch (TimeoutException e) {
-          if (computedNanos(thread, begin) >= bound.toNanos() && opened.cancel(false)) {
-            throw endless(dir, bound);
-          }
-        }
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
-        if (seconds >= noteAfter) {
-          noteAfter = 2 * seconds;
-          LOG.warn(
-              "still opening the store in {} after {} s: RocksDB is replaying its write-ahead log"
-                  + " and opening all table files",
-              dir,
-              seconds);
-        }
+    while (!hasEndedSoon(thread)) {
+      if (computedNanos(thread, begin) >= bound.toNanos() && opened.cancel(false)) {
+        throw endless(dir, bound);
       }
-    } catch (ExecutionException e) {
+      long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
+      if (seconds >= noteAfter) {
+        noteAfter = 2 * seconds;
+        LOG.warn(
+            "still opening the store in {} after {} s: RocksDB is replaying its write-ahead log"
+                + " and opening all table files",
+            dir,
+            seconds);
+      }
+    }
+    try {
+      return Blocking.join(opened);
+    } catch (CompletionException e) {
       if (e.getCause() instanceof RocksDBException rocks) {
         throw rocks;
       }
@@ -95,11 +88,12 @@ public final class BoundedOpen {
         throw refusal;
       }
       throw new IllegalStateException("opening " + dir, e.getCause());
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
+  }
+
+  private static boolean hasEndedSoon(Thread thread) {
+    long end = System.nanoTime() + POLL_NANOS;
+    return Blocking.despiteInterrupts(() -> Blocking.join(thread, end - System.nanoTime()));
   }
 
   private static <T extends AutoCloseable> void run(Opener<T> opener, CompletableFuture<T> opened) {

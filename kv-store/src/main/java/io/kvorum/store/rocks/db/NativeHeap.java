@@ -3,6 +3,7 @@ package io.kvorum.store.rocks.db;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.store.Platform;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -116,9 +117,7 @@ final class NativeHeap {
   }
 
   private static void inThread(Runnable task) {
-    Thread thread = new Thread(task, "kvorum-trim");
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.start("kvorum-trim", task);
   }
 
   /* Only Linux has the file. A channel would close itself in a thread that is interrupted. */

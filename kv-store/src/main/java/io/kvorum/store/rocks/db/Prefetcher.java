@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import io.kvorum.api.internal.call.Daemons;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -68,30 +67,11 @@ public final class Prefetcher implements AutoCloseable {
   /** Then a thread stops waiting for the reads of the others, and makes them itself. */
   private static final long JOIN_SECONDS = 1;
 
-  private static final long IDLE_SECONDS = 5;
   private static final long CLOSE_SECONDS = 10;
 
   private final AtomicLong heldBytes = new AtomicLong();
   private final Semaphore scans = new Semaphore(SCANS);
-  private final ThreadPoolExecutor threads =
-      new ThreadPoolExecutor(
-          THREADS,
-          THREADS,
-          IDLE_SECONDS,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          Prefetcher::thread);
-
-  /** Has no thread while it is idle. */
-  public Prefetcher() {
-    threads.allowCoreThreadTimeOut(true);
-  }
-
-  private static Thread thread(Runnable lanes) {
-    Thread thread = new Thread(null, lanes, "kvorum-prefetch", 0, false);
-    thread.setDaemon(true);
-    return thread;
-  }
+  private final ExecutorService threads = Daemons.pool("kvorum-prefetch", THREADS);
 
   /**
    * Begins a job, unless too many wait. Does not block.
@@ -131,21 +111,18 @@ public final class Prefetcher implements AutoCloseable {
   }
 
   private boolean tryExecute(Runnable work, Runnable afterwards) {
-    AtomicBoolean isTaken = new AtomicBoolean(); // a failed execute may have queued the work
     try {
       threads.execute(
           () -> {
-            if (!isTaken.getAndSet(true)) {
-              try {
-                work.run();
-              } finally {
-                afterwards.run();
-              }
+            try {
+              work.run();
+            } finally {
+              afterwards.run();
             }
           });
       return true;
     } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
-      return isTaken.getAndSet(true);
+      return false;
     }
   }
 

@@ -2,6 +2,8 @@
 package io.kvorum.store.rocks.db;
 
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -69,11 +71,12 @@ final class SharedMemtables {
   /** The part of one database. */
   final class Share {
 
+    private final Mutex mutex = new Mutex();
     private final Memtable memtable;
     private final long emptyBytes;
     private final AtomicLong unmeasured = new AtomicLong();
     private final AtomicLong held = new AtomicLong();
-    private boolean hasLeft; // guarded by this
+    private boolean hasLeft; // guarded by mutex
 
     private Share(Memtable memtable) {
       this.memtable = memtable;
@@ -96,9 +99,7 @@ final class SharedMemtables {
         memtable.flush();
         held.set(bytes);
       } else if (total > limit / 2 && isEvicting.compareAndSet(false, true)) {
-        Thread thread = new Thread(SharedMemtables.this::evict, "kvorum-flush-shared");
-        thread.setDaemon(true);
-        thread.start();
+        Daemons.start("kvorum-flush-shared", SharedMemtables.this::evict);
       }
     }
 
@@ -106,27 +107,31 @@ final class SharedMemtables {
       return Math.max(0, memtable.bytes() - emptyBytes);
     }
 
-    private synchronized void evict() {
-      if (hasLeft) {
-        return;
-      }
-      try {
-        held.set(measure()); // it may have been flushed since its last write
-        if (total() > limit / 2) {
-          evictedBytes = held.getAndSet(0);
-          memtable.flush();
+    private void evict() {
+      try (var alone = mutex.hold()) {
+        if (hasLeft) {
+          return;
         }
-      } catch (StoreFailedException e) {
-        shares.remove(this); // its fail-stop has kept the failure, and has told the owner
-      } finally {
-        evictedBytes = 0;
+        try {
+          held.set(measure()); // it may have been flushed since its last write
+          if (total() > limit / 2) {
+            evictedBytes = held.getAndSet(0);
+            memtable.flush();
+          }
+        } catch (StoreFailedException e) {
+          shares.remove(this); // its fail-stop has kept the failure, and has told the owner
+        } finally {
+          evictedBytes = 0;
+        }
       }
     }
 
     /** Waits for a flush that is under way. Afterwards the database can be closed. */
-    synchronized void leave() {
-      hasLeft = true;
-      shares.remove(this);
+    void leave() {
+      try (var alone = mutex.hold()) {
+        hasLeft = true;
+        shares.remove(this);
+      }
     }
   }
 }

@@ -128,8 +128,7 @@ final class ProductRewriter extends ClassVisitor {
   private static boolean isStaticPool(String type, String descriptor) {
     return type.startsWith("io/kvorum/")
         && (!type.startsWith(TESTKIT) || type.startsWith(SIMULATION))
-        && descriptor.startsWith("Ljava/util/concurrent/")
-        && descriptor.contains("Executor");
+        && descriptor.matches("Ljava/util/concurrent/.*Executor.*|.*/call/ThreadPool;");
   }
 
   @Override

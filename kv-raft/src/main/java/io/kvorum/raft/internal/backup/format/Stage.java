@@ -19,14 +19,14 @@ public abstract class Stage implements AutoCloseable {
   /** The total of a stage whose size is not known. */
   public static final long UNKNOWN = -1;
 
-  private static final ThreadLocal<Observer> OBSERVER = new InheritableThreadLocal<>();
+  private static final ThreadLocal<Observer> OBSERVER = new ThreadLocal<>();
 
   /** Shows stages. Those of several groups may run at once. */
   public interface Observer {
     Stage begin(String task, String unit, long total);
   }
 
-  /** Runs a call, and reports its stages and those of the threads that it starts. */
+  /** Runs a call, and reports its stages. */
   public static <T> T observe(Observer observer, Supplier<T> call) {
     OBSERVER.set(observer);
     try {
@@ -34,6 +34,15 @@ public abstract class Stage implements AutoCloseable {
     } finally {
       OBSERVER.remove();
     }
+  }
+
+  /** The task of a new thread, whose stages go to the observer of the calling thread. */
+  public static Runnable observed(Runnable task) {
+    Observer observer = OBSERVER.get();
+    return () -> {
+      OBSERVER.set(observer);
+      task.run();
+    };
   }
 
   public static Stage begin(String task, String unit, long total) {
