@@ -160,13 +160,6 @@ public interface RaftBatch extends AutoCloseable {
   List<KeyValue> scanRecords(KeyRange range, int limit);
 
   /**
-   * Makes version 0.1 refuse to open the store, or a checkpoint of it, from this batch on: version
-   * 0.1 would misread the state records of later versions. A store that only this process can open
-   * has nothing to do.
-   */
-  default void keepOutFirstRelease() {}
-
-  /**
    * Writes everything, durable on return as {@link MvccStore#syncMode()} says, and ends the batch.
    * A batch without mutations still writes the position.
    *

@@ -6,7 +6,6 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Command;
@@ -72,11 +71,6 @@ final class EntryBatch implements AutoCloseable {
       checksum.add(position, logData, command);
     }
     return done == command.requests().size();
-  }
-
-  /** To be called after a restore, see {@link FeatureLevel}. */
-  void keepOutFirstRelease() {
-    FeatureLevel.keepOutFirstRelease(batch);
   }
 
   void backdateFork(long parentTs) {

@@ -91,7 +91,6 @@ public final class LogReplay implements AutoCloseable {
     EntryBatch open = batch;
     if (open == null) {
       open = new EntryBatch(store);
-      open.keepOutFirstRelease();
       batch = open;
     }
     ByteString command = entry.command();

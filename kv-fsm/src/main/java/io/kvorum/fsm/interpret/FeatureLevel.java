@@ -39,17 +39,6 @@ public final class FeatureLevel {
   static void raise(RaftBatch batch, int level) {
     if (level > of(batch)) {
       batch.putRecord(RecordKeys.level(), new byte[] {(byte) level});
-      batch.keepOutFirstRelease();
-    }
-  }
-
-  /**
-   * Keeps the first release out of a store that was made from a snapshot stream, which brings the
-   * level of the group and not the format of its store.
-   */
-  public static void keepOutFirstRelease(RaftBatch batch) {
-    if (of(batch) > FIRST) {
-      batch.keepOutFirstRelease();
     }
   }
 

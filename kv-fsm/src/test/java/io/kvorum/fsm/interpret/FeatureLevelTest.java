@@ -7,22 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.MvccSnapshot;
-import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.StoreKind;
-import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.store.codec.StoreKeys;
-import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.memory.InMemoryMvccStore;
-import io.kvorum.store.rocks.db.Database;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -91,31 +83,6 @@ final class FeatureLevelTest {
   void aRunningGroupDoesNotForkItsHistory() {
     Command fork = new Command(0, List.of(new Request.BeginHistory(new UUID(1, 1), 100)));
     assertThatThrownBy(() -> Proposable.check(fork)).isInstanceOf(InvalidArgumentException.class);
-  }
-
-  /** A snapshot stream has the level in it, and not the format of the store. */
-  @Test
-  void theFirstReleaseIsKeptOutOfARestoredStoreToo() throws Exception {
-    ByteArrayOutputStream stream = new ByteArrayOutputStream();
-    try (CheckpointableStore store = StoreKind.ROCKS.open(dir.resolve("store"))) {
-      apply(store, 1, new Request.RaiseLevel(2));
-      try (MvccSnapshot snapshot = store.snapshot()) {
-        snapshot.writeTo(stream);
-      }
-    }
-    Path restored = dir.resolve("restored");
-    try (CheckpointableStore store = StoreKind.ROCKS.open(restored)) {
-      store.restore(new ByteArrayInputStream(stream.toByteArray()));
-      try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
-        LogPosition next = new LogPosition(1, store.appliedPosition().index() + 1);
-        assertThat(replay.add(new LogReplay.Entry(next, Commands.of(new Request.Clock(0)))))
-            .isTrue();
-        replay.finish();
-      }
-      store.checkpoint(dir.resolve("copy"));
-    }
-    byte[] format = Database.getFrom(dir.resolve("copy"), StoreKeys.format());
-    assertThat(format).isEqualTo(new byte[] {StoreRecords.FORMAT_VERSION_WITH_LEVELS});
   }
 
   @Test

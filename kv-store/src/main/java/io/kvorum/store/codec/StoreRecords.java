@@ -8,18 +8,18 @@ import java.util.List;
 /** The values of the store's own records, see the package's grammar. */
 public final class StoreRecords {
 
-  /** The value of {@link StoreKeys#format} in a new store. */
-  public static final byte FORMAT_VERSION = 2;
+  /** The value of {@link StoreKeys#format}. */
+  public static final byte FORMAT_VERSION = 3;
 
-  /** The format version in a store that version 0.1 must not open. */
-  public static final byte FORMAT_VERSION_WITH_LEVELS = 3;
+  /** Stored in node-local stores and at feature level 1 up to release 0.10; the same grammar. */
+  public static final byte EARLIER_FORMAT_VERSION = 2;
 
   private StoreRecords() {}
 
   /** Whether this build reads a store with this format record. */
   public static boolean isKnownFormat(byte[] format) {
     return format.length == 1
-        && (format[0] == FORMAT_VERSION || format[0] == FORMAT_VERSION_WITH_LEVELS);
+        && (format[0] == FORMAT_VERSION || format[0] == EARLIER_FORMAT_VERSION);
   }
 
   /** lastCommitTs and watermark. */

@@ -42,8 +42,8 @@
  * a large value are among them; what the version holds is its length, and the state machine's name
  * of it. The flag is out of a user's reach, so no value is ever mistaken for a reference.
  *
- * <p>A store begins with format version 2. The state machine makes it 3 when it begins to keep
- * records that version 0.1 would misread, see {@link io.kvorum.api.RaftBatch#keepOutFirstRelease}.
+ * <p>A store gets format version 3 when it opens. Release 0.1, which would misread later state
+ * records, opens only version 2.
  *
  * <p>Where older versions stand. A version that a newer one replaces goes into an undo record of
  * the write that replaced it, and the newer one gets a link to it. One write's replaced versions

@@ -142,28 +142,28 @@ final class Engine implements AutoCloseable {
 
   private static void checkFormat(Database db, Path dir, boolean create) {
     byte[] format = db.get(StoreKeys.format());
-    if (format == null && create) {
+    if (format == null && !create) {
+      throw new StoreCorruptException(
+          dir + " has no format version: it is not a Kvorum store, or its files are damaged", null);
+    } else if (format != null && !StoreRecords.isKnownFormat(format)) {
+      throw new StoreCorruptException(
+          dir
+              + " has format version "
+              + format[0]
+              + ", but this release supports only versions "
+              + StoreRecords.EARLIER_FORMAT_VERSION
+              + " and "
+              + StoreRecords.FORMAT_VERSION
+              + "; open it with the release that wrote it, write a snapshot, and restore the"
+              + " snapshot with this release",
+          null);
+    } else if (format == null || format[0] != StoreRecords.FORMAT_VERSION) {
       try (WriteBatch batch = new WriteBatch()) {
         batch.put(StoreKeys.format(), new byte[] {StoreRecords.FORMAT_VERSION});
         db.writeDirect(batch);
       } catch (RocksDBException e) {
         throw FailStop.translate(dir, "writing the format version", e);
       }
-    } else if (format == null) {
-      throw new StoreCorruptException(
-          dir + " has no format version: it is not a Kvorum store, or its files are damaged", null);
-    } else if (!StoreRecords.isKnownFormat(format)) {
-      throw new StoreCorruptException(
-          dir
-              + " has format version "
-              + format[0]
-              + ", but this release supports only versions "
-              + StoreRecords.FORMAT_VERSION
-              + " and "
-              + StoreRecords.FORMAT_VERSION_WITH_LEVELS
-              + "; open it with the release that wrote it, write a snapshot, and restore the"
-              + " snapshot with this release",
-          null);
     }
   }
 

@@ -51,7 +51,6 @@ final class PendingBatch {
   private long lastCommitTs;
   private long minRetainedTs;
   private long approximateBytes;
-  private boolean keepsOutFirstRelease;
 
   /** The prefix deletes of earlier batches that still lack tombstones. */
   private List<PrefixDelete> standing;
@@ -113,10 +112,6 @@ final class PendingBatch {
 
   long minRetainedTs() {
     return minRetainedTs;
-  }
-
-  void keepOutFirstRelease() {
-    keepsOutFirstRelease = true;
   }
 
   void raiseWatermark(long ts) {
@@ -422,9 +417,6 @@ final class PendingBatch {
       touched.keySet().forEach(cache::forget);
     }
     records.writeTo(batch);
-    if (keepsOutFirstRelease) {
-      batch.put(StoreKeys.format(), new byte[] {StoreRecords.FORMAT_VERSION_WITH_LEVELS});
-    }
     long sequence = db.latestSequence();
     UndoWriter undo =
         hasDroppedValues

@@ -238,12 +238,6 @@ final class RocksRaftBatch implements RaftBatch {
   }
 
   @Override
-  public void keepOutFirstRelease() {
-    checkUsable();
-    pending.keepOutFirstRelease();
-  }
-
-  @Override
   public void commit(LogPosition position) {
     run(
         () -> {

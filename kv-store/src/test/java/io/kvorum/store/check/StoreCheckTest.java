@@ -174,7 +174,7 @@ class StoreCheckTest {
             "newer format",
             "format version",
             StoreKeys.format(),
-            new byte[] {StoreRecords.FORMAT_VERSION_WITH_LEVELS + 1}));
+            new byte[] {StoreRecords.FORMAT_VERSION + 1}));
   }
 
   @ParameterizedTest

@@ -53,7 +53,7 @@ class StoreValuesTest {
                         new UndoRecord.Entry(KEY, VersionBytes.tombstone(5)),
                         new UndoRecord.Entry(VALUE, VALUE)))))
         .isEqualTo("010909" + hex(VersionBytes.tombstone(5)) + "0207080207" + "08");
-    assertThat(StoreRecords.FORMAT_VERSION).isEqualTo((byte) 2);
+    assertThat(StoreRecords.FORMAT_VERSION).isEqualTo((byte) 3);
   }
 
   @Test
