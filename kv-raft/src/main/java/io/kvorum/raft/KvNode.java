@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +67,7 @@ public final class KvNode implements AutoCloseable {
 
   private final OpenStores.Entry asOpenStore;
   private final NodeLifecycle<NodeServices> lifecycle;
-  private final AtomicReference<@Nullable KvGroups> groups = new AtomicReference<>();
+  private final KvGroups groups;
 
   KvNode(GroupSettings settings) {
     this.lifecycle =
@@ -76,6 +75,7 @@ public final class KvNode implements AutoCloseable {
             settings,
             (context, replicas) ->
                 new NodeServices(context, replicas, view -> new ClusterStatus(view).lines()));
+    this.groups = new KvGroups(lifecycle.node().extension());
     this.asOpenStore = OpenStores.opened();
   }
 
@@ -116,9 +116,7 @@ public final class KvNode implements AutoCloseable {
    */
   public KvGroups groups() {
     StackReserve.check();
-    NodeServices services = lifecycle.node().extension();
-    return groups.updateAndGet(
-        known -> known != null && known.services() == services ? known : new KvGroups(services));
+    return groups;
   }
 
   /** Returns the API for cluster status and replica placement. */

@@ -7,14 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.Counter;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.MvccStore;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
@@ -175,36 +172,6 @@ class OneHistoryTest {
         assertThat(again.members()).hasSize(size);
       }
     }
-  }
-
-  @Test
-  void aLoneFounderWithoutWritesJoinsTheGroupThatCallsItLate() {
-    grown(2).forEach(KvNode::close);
-    KvNode.open(folder.resolve("apart")).close(); // spares the time of listening
-    KvNode late = ready(alone(1, "apart"));
-    ReplicatedKv kv = late.kv().withTimeout(PATIENCE);
-    Counter counter = kv.counter("visits");
-    MvccStore local = late.localStore();
-    local.put(KEY, APART);
-    assertThat(kv.get(KEY)).isNull();
-
-    KvNode other;
-    try (Lease lease = Lease.open(kv, PATIENCE)) {
-      other = start(seeded(2, "n2"));
-      await()
-          .atMost(PATIENCE)
-          .ignoreException(UnavailableException.class)
-          .until(() -> kv.get(KEY) != null && late.ready().isYes());
-      lease.lock("job", PATIENCE).close();
-    }
-
-    assertThat(kv.get(KEY)).isEqualTo(OF_GROUP);
-    counter.increment();
-    assertThat(other.kv().counter("visits").get()).isEqualTo(1);
-    assertThat(local.getAt(KEY, MvccStore.LATEST)).isEqualTo(APART);
-    assertThat(late.failure()).isEmpty();
-    late.close();
-    assertThat(ready(alone(1, "apart")).kv().get(KEY)).isEqualTo(OF_GROUP);
   }
 
   @Test

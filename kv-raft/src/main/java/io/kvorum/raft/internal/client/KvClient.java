@@ -51,17 +51,12 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -76,14 +71,12 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   private static final byte[] NO_BYTES = {};
 
-  private volatile Router router;
-  private volatile Transactions transactions;
-  private volatile CallThreads threads;
-  private volatile TimeObservers times;
+  private final Router router;
+  private final Transactions transactions;
+  private final CallThreads threads;
+  private final TimeObservers times;
   private final Duration timeout;
   private final @Nullable Deadline end; // of the call whose steps this client makes
-  private volatile @Nullable Set<KvClient> family; // redirected together; weak, and its own lock
-  private volatile BooleanSupplier mayBeRedirected = () -> false;
 
   KvClient(
       Router router,
@@ -672,17 +665,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   public KvClient withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
     WrappedStore.reached(this);
-    KvClient derived = new KvClient(router, threads, times, newTimeout, null);
-    Set<KvClient> all = family;
-    if (all != null) {
-      synchronized (all) {
-        derived.callLike(this);
-        derived.family = all;
-        derived.mayBeRedirected = mayBeRedirected;
-        all.add(derived);
-      }
-    }
-    return derived;
+    return new KvClient(router, threads, times, newTimeout, null);
   }
 
   @Override
@@ -697,37 +680,6 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public boolean isClosedForGood() {
-    return !mayBeRedirected.getAsBoolean() && router.group().lifecycle().isClosing();
-  }
-
-  /**
-   * Allows {@link #redirect}; before the client is handed out.
-   *
-   * @param isPossible false once the node is closed
-   */
-  public void prepareRedirect(BooleanSupplier isPossible) {
-    mayBeRedirected = isPossible;
-    Set<KvClient> all = Collections.newSetFromMap(new WeakHashMap<>());
-    all.add(this);
-    family = all;
-  }
-
-  /**
-   * Redirects this client of a closed replica, and all objects derived from the client, to the
-   * replacement replica. A call that meets parts of both replicas is refused by the closed replica.
-   */
-  public void redirect(KvClient next) {
-    Set<KvClient> all = Objects.requireNonNull(family);
-    synchronized (all) {
-      router.leases().redirect(next.router.leases());
-      all.forEach(client -> client.callLike(next));
-    }
-  }
-
-  private void callLike(KvClient other) {
-    threads = other.threads;
-    times = other.times;
-    transactions = other.transactions;
-    router = other.router;
+    return router.group().lifecycle().isClosing();
   }
 }

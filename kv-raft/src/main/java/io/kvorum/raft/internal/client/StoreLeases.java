@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Brings the batches of leases into the logs of one store, which is one group or several. */
 final class StoreLeases implements LeaseLog {
 
-  private volatile Router router;
+  private final Router router;
 
   StoreLeases(Router router) {
     this.router = router;
@@ -90,10 +90,5 @@ final class StoreLeases implements LeaseLog {
   @Override
   public void lost(Loss loss, String details) {
     router.observation().lostLeases().lost(router.owner(), loss, details);
-  }
-
-  /** See {@link KvClient#redirect}. */
-  void redirect(StoreLeases next) {
-    router = next.router;
   }
 }

@@ -43,7 +43,6 @@ public final class Node<E extends NodeExtension> {
   private static final long CALLBACK_SECONDS = 10;
 
   private final NodeContext context;
-  private final Closer opened;
   private final Watchdog watchdog;
   private final Replicas replicas;
   private final E extension;
@@ -55,7 +54,6 @@ public final class Node<E extends NodeExtension> {
   Node(NodeContext context, Closer opened, BiFunction<NodeContext, Replicas, E> extend)
       throws IOException {
     this.context = context;
-    this.opened = opened;
     this.watchdog = opened.add(context.scheduler().watchdog());
     Replica replica =
         Replica.open(
@@ -139,11 +137,6 @@ public final class Node<E extends NodeExtension> {
     return context.threads().isOwn()
         || replicas.first().isOwn()
         || callbacks.filter(Callbacks::isOwn).isPresent();
-  }
-
-  /** Has {@link #close} run a step after the log has stopped, while the stores are still open. */
-  void beforeStoresClose(AutoCloseable step) {
-    AutoCloseable unused = opened.add(step);
   }
 
   /** Closes everything; once, in a thread that is never interrupted. */

@@ -28,11 +28,6 @@ public interface NodeExtension extends ReplicaOwner {
     return ReplicaOwner.super.timestamps(scope);
   }
 
-  /** Whether something outside the store depends on the history of the first group. */
-  default boolean dependsOnHistory() {
-    return false;
-  }
-
   /** Begins the background work, after the replicas in the directory were started. */
   default void start() {}
 

@@ -8,23 +8,19 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.node.replica.LocalStoreView;
-import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.Closer;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ListenAddress;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.NodeMemory;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
-import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.raft.internal.node.startup.DefaultId;
-import io.kvorum.raft.internal.node.startup.LoneStart;
 import io.kvorum.raft.internal.node.startup.SplitBrain;
 import io.kvorum.raft.internal.node.startup.StartPlan;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -35,8 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a {@link Node} by its {@link StartPlan}, and closes it. The node is replaced at most once:
- * a lone founder without writes joins a group that calls it. Thread-safe.
+ * Starts a {@link Node} by its {@link StartPlan}, and closes it. Thread-safe.
  *
  * @param <E> the type of the node's extension
  */
@@ -49,19 +44,17 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   private static final long LAST_VOTERS_MILLIS = 5_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private final BiFunction<NodeContext, Replicas, E> extend;
   private final Scheduler scheduler;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
-  private final Object lock = new Object(); // held while the node is opened, replaced or closed
-  private boolean isOpen; // guarded by lock
-  private volatile @Nullable Node<E> node;
-  private volatile @Nullable LocalStoreView localStore;
+  private final Node<E> node;
+  private final LocalStoreView localStore;
 
-  private NodeLifecycle(BiFunction<NodeContext, Replicas, E> extend, Scheduler scheduler) {
-    this.extend = extend;
+  private NodeLifecycle(Node<E> node, Scheduler scheduler) {
+    this.node = node;
     this.scheduler = scheduler;
+    this.localStore = new LocalStoreView(node.context().privateStore(), node.context().reserve());
   }
 
   /**
@@ -72,14 +65,11 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
    */
   public static <E extends NodeExtension> NodeLifecycle<E> start(
       GroupSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
-    NodeLifecycle<E> lifecycle = new NodeLifecycle<>(extend, settings.node().scheduler());
     NodeMemory.shortage(settings.node().storeOptions())
         .ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
     StartPlan plan = StartPlan.of(settings);
-    synchronized (lifecycle.lock) {
-      NodeContext context = lifecycle.open(plan.settings()).context();
-      lifecycle.localStore = new LocalStoreView(context.privateStore(), context.reserve());
-    }
+    NodeLifecycle<E> lifecycle =
+        new NodeLifecycle<>(open(plan.settings(), extend), settings.node().scheduler());
     Closer running = new Closer();
     AutoCloseable unused = running.add(lifecycle);
     try {
@@ -99,8 +89,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   /* Otherwise the application's first write would spend its timeout at the gate. */
   private void awaitVoters(NodeSettings settings) {
     Deadline deadline = scheduler.deadline(settings.startup().timeout()).atMost(VOTERS_MILLIS);
-    while (node().lifecycle().failure().isEmpty()) {
-      Optional<String> obstacle = node().replicas().first().founding().obstacle();
+    while (node.lifecycle().failure().isEmpty()) {
+      Optional<String> obstacle = node.replicas().first().founding().obstacle();
       if (obstacle.isEmpty() || deadline.hasPassed()) {
         obstacle.ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
         awaitLastVoters(deadline.atMost(LAST_VOTERS_MILLIS));
@@ -112,8 +102,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
 
   /* Two voters take writes, but survive no failure. The wait is short, as a seed may have died. */
   private void awaitLastVoters(Deadline deadline) {
-    while (node().lifecycle().failure().isEmpty()
-        && !node().replicas().first().founding().hasAllVoters()
+    while (node.lifecycle().failure().isEmpty()
+        && !node.replicas().first().founding().hasAllVoters()
         && !deadline.hasPassed()) {
       scheduler.pause(POLL_NANOS, "while waiting for the cluster's voters to join");
     }
@@ -121,22 +111,23 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
 
   /** The node, also after it was closed. */
   public Node<E> node() {
-    return Objects.requireNonNull(node);
+    return node;
   }
 
-  /** The node-local store. This view outlives a replacement of the node. */
+  /** The node-local store. */
   public MvccStore localStore() {
-    return Objects.requireNonNull(localStore);
+    return localStore;
   }
 
-  private Node<E> open(GroupSettings settings) {
+  private static <E extends NodeExtension> Node<E> open(
+      GroupSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
     if (settings.self().port() != 0 || !settings.join().isEmpty()) {
-      return openAtPort(settings);
+      return openAtPort(settings, extend);
     }
     // Between choosing a free port and listening on it another process may take it.
     for (int attempt = 1; ; attempt++) {
       try {
-        return openAtPort(settings.withPort(ListenAddress.probe(settings.self())));
+        return openAtPort(settings.withPort(ListenAddress.probe(settings.self())), extend);
       } catch (AddressInUseException e) {
         if (attempt == PORT_ATTEMPTS) {
           throw e;
@@ -145,18 +136,20 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     }
   }
 
-  private Node<E> openAtPort(GroupSettings settings) {
+  private static <E extends NodeExtension> Node<E> openAtPort(
+      GroupSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
     NodeMemory memory = NodeMemory.of(settings);
     Closer opened = new Closer();
     try {
       Node<E> opening = new Node<>(NodeContext.open(settings, memory, opened), opened, extend);
-      node = opening;
       opening.start();
-      isOpen = true;
-      watchForCalls(opening); // last, because a call may close all of this again
+      new SplitBrain(
+              opening.replicas().first(),
+              opening.context().directory().identity(),
+              settings.bootstrap())
+          .watch();
       return opening;
     } catch (IOException | RuntimeException | Error e) {
-      isOpen = false;
       opened.undo(e);
       if (e instanceof KvException || e instanceof InvalidArgumentException) {
         throw (RuntimeException) e;
@@ -167,72 +160,16 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     }
   }
 
-  private void watchForCalls(Node<E> founder) {
-    NodeContext context = founder.context();
-    Replica first = founder.replicas().first();
-    SplitBrain splitBrain =
-        new SplitBrain(
-            first,
-            context.directory().identity(),
-            context.group().bootstrap(),
-            () ->
-                founder.replicas().additional().isEmpty()
-                    && !founder.extension().dependsOnHistory(),
-            call -> scheduler.start("kvorum-" + context.id() + "-join", () -> join(founder, call)));
-    if (splitBrain.mayJoin()) {
-      founder.kv().prepareRedirect(() -> !isClosing.get());
-    }
-    splitBrain.watch(first.handle().port().calls());
-  }
-
-  /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
-  private void join(Node<E> founder, PeerContacts.Call call) {
-    GroupSettings settings = founder.context().group();
-    Replica alone = founder.replicas().first();
-    try {
-      synchronized (lock) {
-        if (isClosing.get()) {
-          return;
-        }
-        // This check decides: the log has stopped by then, so no write can slip in behind it.
-        AtomicBoolean isEmpty = new AtomicBoolean();
-        founder.beforeStoresClose(
-            () -> isEmpty.set(!SplitBrain.holdsWrites(alone.state().store())));
-        closeNode();
-        LoneStart.giveUp(
-            settings, call, isEmpty.get() && founder.replicas().additional().isEmpty());
-        Node<E> member = open(StartPlan.of(settings).settings());
-        Objects.requireNonNull(localStore)
-            .redirect(member.context().privateStore(), member.context().reserve());
-        alone
-            .state()
-            .observation()
-            .times()
-            .addAllTo(member.replicas().first().state().observation().times());
-        founder.kv().redirect(member.kv());
-      }
-    } catch (RuntimeException | Error e) {
-      LOG.error(
-          "{}: this node has stopped because it could not join the cluster of node {}",
-          settings.self().id(),
-          call.caller(),
-          e);
-      boolean unused = founder.lifecycle().fail(e);
-      boolean unusedToo = node().lifecycle().fail(e);
-      Optional.ofNullable(settings.node().listener()).ifPresent(listener -> listener.failed(e));
-    }
-  }
-
   /** See {@link io.kvorum.raft.KvNode#close}. */
   @Override
   public void close() {
-    String id = node().context().id();
+    String id = node.context().id();
     boolean isFirst = !isClosing.getAndSet(true);
-    boolean unusedFirst = node().lifecycle().close();
+    boolean unusedFirst = node.lifecycle().close();
     if (isFirst) {
       scheduler.start("kvorum-" + id + "-close", this::shutDown);
     }
-    if (node().isOwn()) {
+    if (node.isOwn()) {
       return; // the close waits for this thread
     }
     if (!Waiting.untilDone(closed, CLOSE_SECONDS, scheduler)) {
@@ -246,21 +183,12 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   /* In a thread of its own, so that an interrupt of the caller's leaves nothing half closed. */
   private void shutDown() {
     try {
-      synchronized (lock) {
-        closeNode();
-      }
-      LOG.info("{}: closed", node().context().id());
+      node.close();
+      LOG.info("{}: closed", node.context().id());
       closed.complete(null);
     } catch (Throwable e) {
-      node().abandon(e);
+      node.abandon(e);
       closed.completeExceptionally(e);
-    }
-  }
-
-  private void closeNode() {
-    if (isOpen) {
-      isOpen = false;
-      node().close();
     }
   }
 

@@ -429,11 +429,6 @@ public final class NodeServices implements NodeExtension {
   }
 
   @Override
-  public boolean dependsOnHistory() {
-    return firstAdmin.backups().age().isPresent();
-  }
-
-  @Override
   public void start() {
     sharding.start();
     reconciler.start();

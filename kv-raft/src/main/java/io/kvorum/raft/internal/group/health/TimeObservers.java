@@ -40,11 +40,6 @@ public final class TimeObservers {
     any = true;
   }
 
-  /** Adds all these observers to the observers of another replica. */
-  public void addAllTo(TimeObservers other) {
-    all.forEach(other::add);
-  }
-
   /** Removes an observer; it may still be notified of operations in progress. */
   public synchronized void remove(TimeObserver observer) {
     all.remove(observer);

@@ -13,20 +13,13 @@ import org.jspecify.annotations.Nullable;
 /** The node-local key space: everything but the raft family, which has no log behind it here. */
 public final class LocalStoreView extends StoreView {
 
-  private volatile MvccStore store;
-  private volatile DiskReserve reserve;
+  private final MvccStore store;
+  private final DiskReserve reserve;
 
   public LocalStoreView(MvccStore store, DiskReserve reserve) {
     super(store);
     this.store = store;
     this.reserve = reserve;
-  }
-
-  /** Goes on with the same store, which the node has opened again. */
-  public void redirect(MvccStore reopened, DiskReserve itsReserve) {
-    reserve = itsReserve;
-    store = reopened;
-    readFrom(reopened);
   }
 
   @Override

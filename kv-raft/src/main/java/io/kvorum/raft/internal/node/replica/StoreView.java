@@ -20,14 +20,10 @@ import org.jspecify.annotations.Nullable;
 /** A store that a node hands out: reads go through, each kind of view says which other calls do. */
 abstract class StoreView implements MvccStore {
 
-  private volatile MvccStore store;
+  private final MvccStore store;
 
   StoreView(MvccStore store) {
     this.store = store;
-  }
-
-  final void readFrom(MvccStore reopened) {
-    store = reopened;
   }
 
   @Override

@@ -369,14 +369,6 @@ public final class ReplicaIdentity implements AdmissionState {
     store();
   }
 
-  /** Makes this a new directory, whose replica joins the group at these addresses. */
-  public void beginToJoin(List<String> group) {
-    properties.keySet().retainAll(Set.of(CLUSTER, REPLICA));
-    properties.setProperty(REMEMBERS, "false");
-    properties.setProperty(CALLED_BY, String.join(" ", group));
-    store();
-  }
-
   /** Tells the owner why this replica does not run. */
   public StoreFailedException fenced(String caller) {
     return new StoreFailedException(
@@ -386,7 +378,7 @@ public final class ReplicaIdentity implements AdmissionState {
             + caller
             + " lists "
             + replica()
-            + " as a member of another group. The writes so far are kept in "
+            + " as a member of another group. Its writes, if it has any, are kept in "
             + file.getParent()
             + "; read them with 'kv export --dir'. To join the other group, move the directory away"
             + " and start the replica again. To keep the replica as a group of its own, run"

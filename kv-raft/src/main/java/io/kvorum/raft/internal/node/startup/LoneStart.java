@@ -3,13 +3,8 @@ package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.raft.internal.group.member.PeerIncarnations;
-import io.kvorum.raft.internal.node.resources.DataDirectory;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
-import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
-import io.kvorum.store.DurableFiles;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * be that of a new group, or replace the lost disk of a group that has grown since. So the replica
  * listens for a while before it writes anything: a group that misses a member keeps calling it.
  */
-public final class LoneStart {
+final class LoneStart {
 
   private static final Logger LOG = LoggerFactory.getLogger(LoneStart.class);
 
@@ -46,36 +41,6 @@ public final class LoneStart {
             .map(ReplicaIdentity::calledBy)
             .orElseGet(() -> new LoneStart(settings).listen());
     return group.isEmpty() ? settings : settings.calledBy(group);
-  }
-
-  /**
-   * Prepares the directory of a closed lone founder to join the group that has called it. The
-   * node-local store stays. Durable on return.
-   *
-   * @param isEmpty whether the founder has acknowledged no write
-   * @throws io.kvorum.api.StoreFailedException if the founder has acknowledged a write; its data
-   *     stay, and it starts no more
-   */
-  public static void giveUp(GroupSettings settings, PeerContacts.Call call, boolean isEmpty) {
-    try (DataDirectory directory = DataDirectory.open(settings)) {
-      directory.identity().fence(call.caller()); // half of a directory must not start either
-      if (!isEmpty) {
-        throw directory.identity().fenced(call.caller());
-      }
-      DurableFiles.deleteTree(directory.store());
-      DurableFiles.deleteTree(directory.raft());
-      PeerIncarnations.forget(directory.root());
-      directory.identity().beginToJoin(call.addresses());
-    } catch (IOException e) {
-      throw DataDirectory.unusable(settings.dataDir(), e);
-    }
-    LOG.warn(
-        "{}: leaving standalone mode and joining an existing group, because replica {} reports"
-            + " that this node is a member. This node was empty, so no data is lost. Group"
-            + " addresses: {}",
-        settings.self().id(),
-        call.caller(),
-        call.addresses());
   }
 
   private List<String> listen() {

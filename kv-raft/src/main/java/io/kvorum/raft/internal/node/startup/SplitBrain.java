@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.startup;
 
-import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.MvccCursor;
-import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.interpret.RecordedCommit;
-import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.node.replica.Replica;
@@ -16,50 +10,26 @@ import io.kvorum.raft.internal.node.resources.Bootstrap;
 import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /**
  * Handles a lone founder that a group calls only after its start, for example when a partition
- * ends. A founder without writes joins that group. A founder with writes stops, because an operator
- * must decide what becomes of these writes.
- *
- * @param isUnused whether nothing else of the node depends on the founder's history
- * @param join has the node join the caller's group; it must not block
+ * ends. The founder stops, because an operator must decide what becomes of its writes.
  */
-public record SplitBrain(
-    Replica replica,
-    ReplicaIdentity identity,
-    Bootstrap bootstrap,
-    BooleanSupplier isUnused,
-    Consumer<PeerContacts.Call> join) {
-
-  /** Whether a call could make the replica join another group. */
-  public boolean mayJoin() {
-    return bootstrap == Bootstrap.LONE && !holdsWrites(replica.state().store());
-  }
+public record SplitBrain(Replica replica, ReplicaIdentity identity, Bootstrap bootstrap) {
 
   /** Starts to watch the calls; call once. */
-  public void watch(PeerContacts calls) {
+  public void watch() {
     RaftGroup server = replica.server();
-    calls.listen(
-        () ->
-            server.isElected()
-                && server.voters().current().equals(Set.of(server.self()))
-                && !replica.state().lifecycle().isClosing(),
-        this::takes);
-  }
-
-  /** Whether a write has ever changed the store. The watermark rises only behind a write. */
-  public static boolean holdsWrites(CheckpointableStore store) {
-    if (RecordedCommit.oldest(store).isPresent()
-        || store.minRetainedTs() > 0
-        || StateReads.routes(store).isPresent()) {
-      return true;
-    }
-    try (MvccCursor keys = store.openCursor(KeyRange.all(), MvccStore.LATEST, false)) {
-      return keys.next();
-    }
+    replica
+        .handle()
+        .port()
+        .calls()
+        .listen(
+            () ->
+                server.isElected()
+                    && server.voters().current().equals(Set.of(server.self()))
+                    && !replica.state().lifecycle().isClosing(),
+            this::takes);
   }
 
   private boolean takes(PeerContacts.Call call, PeerIdentity sender) {
@@ -68,18 +38,6 @@ public record SplitBrain(
     // A founder without a history gets a history in a moment, and the group calls again.
     if (!PeerContacts.isBelieved(sender) || own == null || !isOfAnotherGroup(call, own)) {
       return false;
-    }
-    if (!own.id().equals(call.history())
-        && !call.addresses().isEmpty()
-        && isUnused.getAsBoolean()
-        && !holdsWrites(state.store())) {
-      // Until the leader is ready, its log may hold writes that the store has lost in a crash.
-      if (!replica.server().isReadyLeader()) {
-        return false;
-      } else if (state.lifecycle().close()) {
-        join.accept(call);
-      }
-      return true;
     }
     try {
       identity.fence(call.caller());
