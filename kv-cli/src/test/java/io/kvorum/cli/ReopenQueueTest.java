@@ -95,6 +95,18 @@ final class ReopenQueueTest extends OneNodeFixture {
   }
 
   @Test
+  void theDetailsOfALostJobAreDeleted() {
+    String name = store(state(false, "a", List.of("1x", "2y")));
+    kv.deletePrefix(bytes(name + "/job/"));
+    assertThat(keys(name)).containsKey("details/2");
+    close(name);
+
+    Schemas.of(kv).queue(name).reopen();
+
+    assertThat(keys(name)).doesNotContainKey("details/2").containsKeys("dead/1", "details/1");
+  }
+
+  @Test
   void lossesAreReportedAndDelaysAreKept() {
     WorkQueue<Mail> queue = open("losses", false);
     queue.enqueue(new Mail("x", false));

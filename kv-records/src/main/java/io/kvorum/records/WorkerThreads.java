@@ -10,7 +10,6 @@ import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.Backlog;
-import io.kvorum.records.internal.queue.DetailsSweep;
 import io.kvorum.records.internal.queue.ErrorText;
 import io.kvorum.records.internal.queue.LostThreads;
 import io.kvorum.records.internal.queue.PayloadReader;
@@ -64,7 +63,6 @@ final class WorkerThreads {
   private final String id = UUID.randomUUID().toString();
   private final Backlog backlog;
   private final Thread dispatcher;
-  private final DetailsSweep sweep;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final Condition jobArrived = lock.newCondition();
@@ -92,7 +90,6 @@ final class WorkerThreads {
     backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
     dispatcher = Daemons.thread("kvorum-queue-" + queue.name, loader, this::dispatch);
     dispatcher.setDaemon(false);
-    sweep = new DetailsSweep(queue);
   }
 
   /**
@@ -262,7 +259,6 @@ final class WorkerThreads {
       throw e;
     } finally {
       process.leave(id);
-      sweep.close();
       backlog.close();
     }
   }
@@ -286,7 +282,6 @@ final class WorkerThreads {
       backlog.enqueueOccurrences();
       auditIfDue();
       locked(this::replaceLostThreads);
-      sweep.startIfDue(round != null);
     }
     boolean hasRecovered = isStopping || backlog.isSteady();
     locked(() -> plan.succeeded(System.nanoTime(), hasRecovered));

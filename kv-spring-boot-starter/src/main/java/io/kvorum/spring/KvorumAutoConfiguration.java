@@ -46,11 +46,6 @@ public class KvorumAutoConfiguration {
     return new KvorumBinding(name -> true);
   }
 
-  @Bean(BeanNames.PREFIX + "kvorumBeanNames")
-  static BeanNames kvorumBeanNames() {
-    return new BeanNames();
-  }
-
   @Bean(BeanNames.PREFIX + "kvorumLastToClose")
   static LastToClose kvorumLastToClose() {
     return new LastToClose();

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.raft.KvNode;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -59,10 +57,6 @@ final class KvorumSessionAutoConfiguration {
   static final String ENABLED = "session.enabled";
   static final String SAVE_MODE = "session.save-mode";
   static final String FLUSH_MODE = "session.flush-mode";
-  static final String FORMAT = "session.format";
-
-  /** The feature level of release 0.3, which cannot read sessions of format 2. */
-  private static final int LEVEL_OF_FORMAT_1 = 3;
 
   @Bean(BeanNames.PREFIX + "kvorumSessionEvents")
   SessionEventRelay kvorumSessionEvents(ApplicationEventPublisher context) {
@@ -77,7 +71,6 @@ final class KvorumSessionAutoConfiguration {
       KvorumProperties bound,
       Environment environment,
       SessionEventRelay events,
-      ObjectProvider<KvNode> nodes,
       ObjectProvider<SessionIdGenerator> ids,
       ObjectProvider<IndexResolver<Session>> users,
       @Qualifier("springSessionConversionService") ObjectProvider<ConversionService> conversion,
@@ -86,22 +79,11 @@ final class KvorumSessionAutoConfiguration {
     SaveMode save =
         values.of(SAVE_MODE, SaveMode.class, "on-set-attribute, on-get-attribute and always");
     FlushMode flush = values.of(FLUSH_MODE, FlushMode.class, "on-save and immediate");
-    Integer format = values.of(FORMAT, Integer.class, "1 and 2");
-    if (format != null && format != 1 && format != 2) {
-      throw new InvalidArgumentException(
-          PropertyNames.full(FORMAT) + " is \"" + format + "\": allowed values are 1 and 2");
-    }
     KvorumSessionRepository sessions = new KvorumSessionRepository(kv);
     try {
       sessions.setDefaultMaxInactiveInterval(timeout(environment));
       Optional.ofNullable(save).ifPresent(sessions::setSaveMode);
       Optional.ofNullable(flush).ifPresent(sessions::setFlushMode);
-      Optional.ofNullable(format).ifPresent(sessions::setFormat);
-      Integer hold = values.of("hold-feature-level", Integer.class, "whole numbers from 1");
-      if (hold != null && hold <= LEVEL_OF_FORMAT_1) {
-        KvNode node = nodes.getIfUnique();
-        sessions.holdFormatWhile(() -> node == null || node.featureLevel() <= LEVEL_OF_FORMAT_1);
-      }
       sessions.setApplicationEventPublisher(events::publish);
       ids.ifAvailable(sessions::setSessionIdGenerator);
       users.ifUnique(sessions::setIndexResolver);

@@ -19,17 +19,14 @@ import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.spring.SessionEvents.Kind;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -100,8 +97,6 @@ public final class KvorumSessionRepository
   private volatile FlushMode flushMode = FlushMode.ON_SAVE;
   private volatile ConversionService javaSerialization;
   private volatile @Nullable ConversionService conversion;
-  private volatile @Nullable Integer format;
-  private volatile BooleanSupplier isHeld = () -> false;
   private volatile boolean hasCleanUpFailed; // a failure is logged once
 
   /**
@@ -183,16 +178,6 @@ public final class KvorumSessionRepository
     cleaner.execute(this::cleanUp); // begins the watch
   }
 
-  /** The format of new sessions, 1 or 2, whether or not there are signs of version 0.3. */
-  void setFormat(int number) {
-    format = number;
-  }
-
-  /** While the condition holds, this instance does not introduce format 2 into the store. */
-  void holdFormatWhile(BooleanSupplier condition) {
-    isHeld = condition;
-  }
-
   @Override
   public Session createSession() {
     StoredSession session = new StoredSession(this, newId(), timeout);
@@ -213,17 +198,9 @@ public final class KvorumSessionRepository
     } else if (!own.hasChanges()) {
       return;
     }
-    Instant shared = own.isNew() ? RequestOutage.guard(this::lastShared) : null;
-    if (shared != null) {
-      own.makeWhole();
-    }
     SessionChanges changes = changes(own);
     boolean isSaved =
-        transact(
-            tx ->
-                own.isWhole()
-                    ? whole.save(tx, changes, Objects.requireNonNullElse(shared, Instant.EPOCH))
-                    : split.save(tx, changes));
+        transact(tx -> own.isWhole() ? whole.save(tx, changes) : split.save(tx, changes));
     if (!isSaved && !changes.written().isEmpty()) {
       LOG.info(
           "A session expired or was deleted during a request; the changes to its attributes"
@@ -231,22 +208,6 @@ public final class KvorumSessionRepository
           changes.written().keySet());
     }
     own.saved();
-  }
-
-  /* Null unless a new session gets format 1. */
-  private @Nullable Instant lastShared() {
-    Integer chosen = format;
-    if (chosen != null) {
-      return chosen == 1 ? Instant.EPOCH : null;
-    }
-    // A service with a serializer needs format 2: its attributes may not be Serializable.
-    if (conversion == null && isHeld.getAsBoolean()) {
-      if (split.isEmpty()) {
-        return Instant.EPOCH;
-      }
-      isHeld = () -> false; // format 2 stays, also when its last session has ended
-    }
-    return whole.lastShared();
   }
 
   private SessionChanges changes(StoredSession session) {

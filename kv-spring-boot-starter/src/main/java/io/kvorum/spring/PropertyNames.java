@@ -106,8 +106,7 @@ final class PropertyNames {
                   "sync-mode",
                   "lock-registry.time-to-live",
                   "shedlock.time-to-live",
-                  "session.enabled",
-                  "session.format"))
+                  "session.enabled"))
           .toList();
 
   /** Words of other products, in their {@link #plain} form. */

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout how long the session lives after an access; negative: for ever
  * @param attributes in the form of Java serialization
- * @param shared when there was last a sign of version 0.3; null if that version wrote the record
+ * @param shared null in a record that release 0.3 has stored, which has no grace period. Always
+ *     written: release 0.10 would take its absence for a running instance of 0.3
  */
 record SessionState(
     Instant created,

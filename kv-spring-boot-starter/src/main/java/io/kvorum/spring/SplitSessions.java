@@ -4,7 +4,6 @@ package io.kvorum.spring;
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.Codec;
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
@@ -80,10 +79,6 @@ final class SplitSessions {
         kv.map("kvorum.session/attribute/", Codec.ofRecord(Attribute.class), Codec.bytes());
     this.ids = kv.map("kvorum.session/key/", Codec.uuid(), Codec.utf8());
     this.queue = kv.map("kvorum.session/due/", Codec.ofRecord(Due.class), Codec.bytes());
-  }
-
-  boolean isEmpty() {
-    return kv.scan(KeyRange.prefix(Codec.utf8().encode(HEADS)), 1).isEmpty();
   }
 
   /** The session at a timestamp, even if it has expired. */

@@ -26,6 +26,7 @@ final class StoredSession implements Session {
   private final Instant created;
   private final Function<String, @Nullable Object> reader;
   private final Set<String> names;
+  private final boolean isWhole;
 
   /** The attributes that were read or set; null for an attribute that cannot be read. */
   private final Map<String, @Nullable Object> values = new HashMap<>();
@@ -36,7 +37,6 @@ final class StoredSession implements Session {
   private Duration timeout;
   private boolean isTimeoutChanged;
 
-  private boolean isWhole;
   private @Nullable String storedId;
   private Instant storedAccess;
 
@@ -47,6 +47,7 @@ final class StoredSession implements Session {
     this.created = Instant.now();
     this.reader = name -> null;
     this.names = new HashSet<>();
+    this.isWhole = false;
     this.id = id;
     this.accessed = created;
     this.timeout = timeout;
@@ -85,10 +86,6 @@ final class StoredSession implements Session {
   /** Whether the session has format 1. */
   boolean isWhole() {
     return isWhole;
-  }
-
-  void makeWhole() {
-    isWhole = true;
   }
 
   boolean hasChanges() {

@@ -112,9 +112,11 @@ class OwnBeansTest {
   static class Bare {}
 
   @Test
-  void aShortNameIsTheStartersOnlyWhileItIsFree() {
+  void theShortNamesAreLeftToTheService() {
     try (var service = start(Bare.class, List.of())) {
-      assertThat(SHORT_NAMES).allMatch(service::containsBean);
+      assertThat(SHORT_NAMES)
+          .allMatch(name -> service.containsBean(BeanNames.PREFIX + name))
+          .noneMatch(service::containsBean);
       assertThat(service.getBeanDefinitionNames())
           .filteredOn(name -> name.matches("kvorum\\w*"))
           .as("a further bean needs a qualified name")

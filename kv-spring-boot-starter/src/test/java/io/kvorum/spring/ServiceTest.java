@@ -315,7 +315,9 @@ class ServiceTest {
                 "spring.security.user.password=secret");
         KvorumSessionRepository elsewhere =
             new KvorumSessionRepository(service.getBean(ReplicatedKv.class))) {
-      assertThat(service.containsBean("kvorumEndpoint")).as("not exposed by default").isFalse();
+      assertThat(service.containsBean(BeanNames.PREFIX + "kvorumEndpoint"))
+          .as("not exposed by default")
+          .isFalse();
       Session session = service.getBean(KvorumSessionRepository.class).createSession();
       session.setAttribute("room", 7);
       assertThat(session.getMaxInactiveInterval()).hasHours(5);

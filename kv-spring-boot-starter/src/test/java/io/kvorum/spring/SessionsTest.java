@@ -262,7 +262,7 @@ class SessionsTest {
     assertThatThrownBy(() -> new KvorumSessionRepository(null)).hasMessageContaining("kv is null");
   }
 
-  // ---- beside version 0.3 ----------------------------------------------------------------------
+  // ---- stored by 0.3 ---------------------------------------------------------------------------
 
   private KvMap<String, SessionState> ofOldVersion() {
     return kv.map("kvorum.session/id/", Codec.utf8(), SessionState.CODEC);
@@ -300,53 +300,9 @@ class SessionsTest {
   }
 
   @Test
-  void newSessionsHaveTheOldFormatUntilAnHourAfterTheLastSignOfTheOldVersion() {
-    assertThat(isOld(login("ann"))).isFalse();
+  void newSessionsHaveTheNewFormatBesideStoredOldOnes() {
     storeAsOldVersion("old", TIMEOUT);
-    assertThat(isOld(login("ann"))).isTrue();
-    sessions.deleteById("old");
-    assertThat(isOld(login("ann"))).as("the sign is passed on").isTrue();
-    assertThat(sessions.findByPrincipalName("ann")).hasSize(3);
-    sessions.setFormat(2);
-    assertThat(isOld(login("ann"))).isFalse();
-
-    Instant earlier = Instant.now().minus(Duration.ofMinutes(61));
-    ofOldVersion().asMap().replaceAll((id, state) -> state.sharedAt(earlier));
-    ofOldVersion()
-        .put(
-            "abandoned",
-            new SessionState(
-                Instant.EPOCH, Instant.EPOCH, Duration.ofSeconds(-1), null, Map.of(), null));
-    Session later = listening.createSession();
-    listening.save(later);
-    assertThat(isOld(later)).isFalse();
-    sessions.setFormat(1);
-    assertThat(isOld(login("ann"))).isTrue();
-  }
-
-  @Test
-  void oneSessionOfTheOldVersionIsFoundBehindManyAbandonedOnes() {
-    Instant used = Instant.now().minus(Duration.ofDays(31));
-    for (int i = 0; i < 40; i++) {
-      ofOldVersion()
-          .put("a" + i, new SessionState(used, used, Duration.ofDays(365), null, Map.of(), null));
-    }
-    storeAsOldVersion("z", TIMEOUT);
-
-    assertThat(isOld(login("ann"))).isTrue();
-  }
-
-  @Test
-  void aHoldKeepsTheNewFormatOutOfAStoreThatLacksIt() {
-    sessions.holdFormatWhile(() -> true);
-    assertThat(isOld(login("ann"))).isTrue();
-
-    listening.save(listening.createSession());
-    assertThat(isOld(login("ann"))).isFalse();
-  }
-
-  private boolean isOld(Session session) {
-    return ofOldVersion().containsKey(session.getId());
+    assertThat(ofOldVersion().containsKey(login("ann").getId())).isFalse();
   }
 
   @Test

@@ -240,18 +240,25 @@ final class QueueRepair {
       }
     }
 
-    /**
-     * Corrects details, counters and recurring jobs. {@code DetailsSweep} deletes spare details.
-     */
+    /** Corrects details, counters and recurring jobs. */
     private void bookkeeping() {
-      Map<String, Long> dueTimes =
-          read(DETAILS, each -> JobDetails.parse(each.value()).dueMillis());
+      Map<String, byte[]> details = read(DETAILS, KeyValue::value);
+      details.forEach(
+          (id, spare) -> {
+            if (!jobs.containsKey(id)) {
+              corrections.add(
+                  tx -> {
+                    checkUnchanged(Arrays.equals(tx.get(queue.key(DETAILS + id)), spare));
+                    tx.delete(queue.key(DETAILS + id));
+                  });
+            }
+          });
       for (Located job : jobs.values()) {
         JobTicket ticket = job.ticket();
-        Long due = dueTimes.get(ticket.id());
+        byte[] stored = details.get(ticket.id());
         boolean canBeFound =
-            due != null
-                ? due == ticket.dueMillis()
+            stored != null
+                ? JobDetails.parse(stored).dueMillis() == ticket.dueMillis()
                 : !ticket.mayHaveDetails() || (!ticket.isMarked() && JobIds.isLegacy(ticket.id()));
         if (!canBeFound && !isDead(job)) {
           corrections.add(
