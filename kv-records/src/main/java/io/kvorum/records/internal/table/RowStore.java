@@ -48,12 +48,16 @@ public final class RowStore {
   private static final Logger LOG = LoggerFactory.getLogger(RowStore.class);
 
   /** What a write does to the expiry of a row. A null time to live means never. */
-  public record Expiry(boolean isKept, @Nullable Duration timeToLive) {
-    public static final Expiry KEPT = new Expiry(true, null);
-    public static final Expiry NEVER = new Expiry(false, null);
+  public record Expiry(boolean isKept, @Nullable Duration timeToLive, long timestamp) {
+    public static final Expiry KEPT = new Expiry(true, null, 0);
+    public static final Expiry NEVER = at(0);
+
+    public static Expiry at(long timestamp) {
+      return new Expiry(false, null, timestamp);
+    }
 
     public static Expiry after(Duration timeToLive) {
-      return new Expiry(false, Preconditions.notNull(timeToLive, "timeToLive"));
+      return new Expiry(false, Preconditions.notNull(timeToLive, "timeToLive"), 0);
     }
   }
 

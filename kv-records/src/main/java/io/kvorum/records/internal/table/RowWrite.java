@@ -79,7 +79,7 @@ public final class RowWrite {
         old != null
             && !expiry.isKept()
             && !schema.indexes.isEmpty()
-            && (expiry.timeToLive() != null || tx.expireAt(key) != 0);
+            && (expiry.timeToLive() != null || tx.expireAt(key) != expiry.timestamp());
     RowChange change = new RowChange(schema.row, key, primaryKey, old, tree, isExpiryChanged);
     List<RowChange.Entries> changes = new ArrayList<>();
     schema.indexes.values().forEach(index -> changes.add(change.in(index)));
@@ -175,6 +175,9 @@ public final class RowWrite {
       table.rawRows.in(tx).compute(primaryKey, (same, old) -> value);
     } else if (expiry.timeToLive() == null) {
       table.rawRows.in(tx).put(primaryKey, value);
+      if (expiry.timestamp() != 0) {
+        tx.put(key, value, expiry.timestamp());
+      }
     } else {
       table.rawRows.in(tx).put(primaryKey, value, expiry.timeToLive());
     }
@@ -184,7 +187,7 @@ public final class RowWrite {
     if (expiry.isKept()) {
       tx.putWithExpiryOf(entry.key(), primaryKey, key);
     } else if (expiry.timeToLive() == null) {
-      tx.put(entry.key(), primaryKey);
+      tx.put(entry.key(), primaryKey, expiry.timestamp());
     } else {
       tx.put(entry.key(), primaryKey, expiry.timeToLive());
     }

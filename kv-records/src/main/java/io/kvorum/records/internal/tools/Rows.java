@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,11 @@ public final class Rows {
   /** The table as it was when this object was created. */
   public Description description() {
     return description;
+  }
+
+  /** Tells this table from one of the same name that was created elsewhere, or at another time. */
+  public String id() {
+    return schema.id;
   }
 
   /** The store keys that hold the rows, without the indexes and the schema. */
@@ -125,11 +131,13 @@ public final class Rows {
 
   /** The newest rows of the leading keys, or nulls: about a MiB of them, and at least one. */
   public List<@Nullable Row> leading(List<byte[]> primaryKeys) {
-    List<byte[]> wanted = primaryKeys.stream().map(store::rowKey).toList();
+    return store.kv.transact(tx -> leading(tx, primaryKeys));
+  }
+
+  /** The same in a transaction, which then knows their expiries without another read. */
+  public List<@Nullable Row> leading(Transaction tx, List<byte[]> primaryKeys) {
     List<@Nullable Row> rows = new ArrayList<>();
-    store
-        .kv
-        .transact(tx -> KeyPages.first(tx, wanted))
+    KeyPages.first(tx, primaryKeys.stream().map(store::rowKey).toList())
         .forEach(entry -> rows.add(entry == null ? null : row(entry)));
     return rows;
   }
@@ -328,6 +336,12 @@ public final class Rows {
    * @return how many rows were new or different
    */
   public int putAll(Transaction tx, List<? extends Map<String, ?>> rows) {
+    return putAll(tx, rows, position -> RowStore.Expiry.KEPT);
+  }
+
+  /** The same with the expiry of each row, by its position. */
+  public int putAll(
+      Transaction tx, List<? extends Map<String, ?>> rows, IntFunction<RowStore.Expiry> expiries) {
     List<byte[]> primaryKeys = rows.stream().map(this::keyOf).toList();
     Map<Integer, Map<String, Object>> newRows = prepare(tx, primaryKeys, rows);
     int changed = 0;
@@ -335,12 +349,13 @@ public final class Rows {
       Map<String, ?> fields = rows.get(i);
       Map<String, Object> asNew = newRows.get(i);
       RowWrite row = store.read(tx, primaryKeys.get(i));
+      RowStore.Expiry expiry = expiries.apply(i);
       if (row.write(
           (shape, old) ->
               asNew != null && old == null && shape.equals(schema.row)
                   ? asNew
                   : merge(shape, fields, old),
-          row.exists() ? RowStore.Expiry.KEPT : RowStore.Expiry.NEVER)) {
+          row.exists() || !expiry.isKept() ? expiry : RowStore.Expiry.NEVER)) {
         changed++;
       }
     }
