@@ -72,6 +72,7 @@
     <progressbar.version>0.10.2</progressbar.version>      <!-- progress bar of kv demo -->
     <jline.version>3.29.0</jline.version>                  <!-- line editor of kv shell; the release that the progress bar uses too -->
     <commons-csv.version>1.14.1</commons-csv.version>      <!-- CSV of kv export and kv import -->
+    <commons-io.version>2.20.0</commons-io.version>        <!-- byte-order marks; the release that Commons CSV uses too -->
     <fastexcel.version>0.20.2</fastexcel.version>          <!-- streams the workbooks of kv export -->
     <logback.version>1.6.6</logback.version>               <!-- log files of kv and of tests -->
     <jmh.version>1.37</jmh.version>                        <!-- microbenchmarks -->
@@ -170,6 +171,7 @@
       <dependency><groupId>org.jline</groupId><artifactId>jline-reader</artifactId><version>${jline.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId><version>${commons-csv.version}</version></dependency>
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-remote-driver</artifactId><version>${selenium.version}</version></dependency>
+      <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>${commons-io.version}</version></dependency>
       <dependency><groupId>org.dhatim</groupId><artifactId>fastexcel</artifactId><version>${fastexcel.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>

@@ -51,8 +51,7 @@ class PemFilesTest {
     habits.put("text around", text -> "subject=CN = x\nNote: mine\n" + text + "\n-- \nbye\n");
     habits.put("byte-order mark", text -> "\ufeff" + text);
     habits.put("indented, as in YAML", text -> text.replaceAll("(?m)^", "    "));
-    habits.put("one line, as in a variable", text -> text.replace("\n", "\\n"));
-    habits.put("long dashes", text -> text.replace("-----", "\u2014\u2014-"));
+
     habits.put("no line ends", text -> text.replace("\n", " "));
     habits.forEach(
         (habit, change) ->
@@ -61,7 +60,8 @@ class PemFilesTest {
         new Charset[] {
           StandardCharsets.UTF_16, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE
         }) {
-      assertThat(read(text -> text, charset)).as(charset.name()).isEqualTo(99);
+      String mark = charset.equals(StandardCharsets.UTF_16) ? "" : "\ufeff";
+      assertThat(read(text -> mark + text, charset)).as(charset.name()).isEqualTo(99);
     }
   }
 
@@ -144,6 +144,15 @@ class PemFilesTest {
     refusedKey(files, "", "key.pem is empty");
     refusedKey(files, " \r\n", "key.pem is empty");
     refusedKey(files, "hello", "is not PEM");
+    refusedKey(files, key.replace("\n", "\\n"), "replace each \\n with a line end");
+    for (String dashes : new String[] {"\u2014\u2014-", "-\u2014\u2014", "\u2013"}) {
+      Files.writeString(files.key(), key.replace("-----", dashes));
+      refused(files::options, "replace its long dashes");
+    }
+    for (Charset charset : new Charset[] {StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE}) {
+      Files.writeString(files.key(), key, charset);
+      refused(files::options, "UTF-16 without a byte-order mark");
+    }
     refusedKey(files, key.substring(0, 100), "ends before its END line");
     refusedKey(files, key.replaceFirst("\nM..", "\n@@@"), "is damaged in its PRIVATE KEY");
     refusedKey(files, key.replaceFirst("\nM..", "\nAAA"), "damaged, or of a kind");

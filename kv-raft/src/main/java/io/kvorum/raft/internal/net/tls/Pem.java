@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.net.tls;
 import io.kvorum.api.InvalidArgumentException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -18,22 +17,16 @@ import java.util.regex.Pattern;
 
 /**
  * The parts of a PEM file: base64 between two lines that name it. People and their editors leave
- * text around the parts, a byte-order mark, Windows line ends, UTF-16, indentation, long dashes, or
- * {@code \n} in the place of line ends; all of that is read.
+ * text around the parts, a byte-order mark, Windows line ends or indentation; all of that is read.
  */
 final class Pem {
 
   private static final int LONGEST = 4 << 20;
-  private static final String DASH = "[-\u2010-\u2015]";
-  private static final String DASHES = DASH + "++";
-
-  /* The bound keeps the search linear in a long line of dashes. */
-  private static final String OPENING = DASH + "{1,80}+";
-
   private static final Pattern PART =
       Pattern.compile(
-          DASH + " *BEGIN ([A-Z0-9 ]+?) *" + DASHES + "(.*?)" + OPENING + " *END \\1 *" + DASH,
+          "- *BEGIN ([A-Z0-9 ]+?) *-++(.*?)-{1,80}+ *END \\1 *-", // the bound keeps it linear
           Pattern.DOTALL);
+  private static final Pattern LONG_DASH = Pattern.compile("[\u2010-\u2015]");
   private static final Pattern SPACE = Pattern.compile("[\\s\u00a0\u200b\ufeff]+");
 
   private Pem() {}
@@ -53,7 +46,8 @@ final class Pem {
    */
   static List<Part> read(Path file, String what) {
     byte[] bytes = bytes(file, what);
-    String text = text(bytes).replace("\\r", "").replace("\\n", "\n");
+    boolean hasMark = bytes.length > 1 && (bytes[0] & bytes[1] & 0xfe) == 0xfe; // of UTF-16
+    String text = new String(bytes, hasMark ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
     if (SPACE.matcher(text).replaceAll("").isEmpty()) {
       throw new InvalidArgumentException(what + " " + file + " is empty");
     }
@@ -77,18 +71,28 @@ final class Pem {
       return new Part(label, header, Base64.getDecoder().decode(base64));
     } catch (IllegalArgumentException e) {
       throw new InvalidArgumentException(
-          what + " " + file + " is damaged in its " + label + " block; copy the file again");
+          what + " " + file + " is damaged in its " + label + " block; " + remedy(body));
     }
+  }
+
+  private static String remedy(String text) {
+    if (text.contains("\\n")) {
+      return "replace each \\n with a line end";
+    }
+    return LONG_DASH.matcher(text).find()
+        ? "replace its long dashes with five hyphens each"
+        : "copy the whole file again";
   }
 
   private static String insteadOfPem(byte[] bytes, String text) {
     if (text.contains("BEGIN ")) {
-      return "ends before its END line; copy the whole file";
+      return "ends before its END line, or has a damaged one; " + remedy(text);
+    } else if (bytes[0] == 0x30 || (bytes[0] == (byte) 0xfe && text.charAt(0) == '\ufffd')) {
+      return "is a key store or a binary certificate, not PEM; convert it with openssl"
+          + " pkcs12 or openssl x509 -inform der";
     }
-    boolean binary = bytes[0] == 0x30 || bytes[0] == (byte) 0xfe;
-    return binary
-        ? "is a key store or a binary certificate, not PEM; convert it with openssl"
-            + " pkcs12 or openssl x509 -inform der"
+    return text.indexOf('\0') >= 0
+        ? "has zero bytes, as UTF-16 without a byte-order mark does; save it as UTF-8"
         : "is not PEM: it has no line -----BEGIN ...-----";
   }
 
@@ -109,18 +113,5 @@ final class Pem {
     }
     throw new InvalidArgumentException(
         what + " " + file + " " + (Files.isDirectory(file) ? "is a directory" : problem));
-  }
-
-  private static String text(byte[] bytes) {
-    Charset charset = StandardCharsets.UTF_8;
-    if (bytes.length >= 2) {
-      int first = (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
-      if (first == 0xfffe || (first != 0 && (first & 0xff) == 0)) {
-        charset = StandardCharsets.UTF_16LE;
-      } else if (first == 0xfeff || (first != 0 && first >> 8 == 0)) {
-        charset = StandardCharsets.UTF_16BE;
-      }
-    }
-    return new String(bytes, charset);
   }
 }
