@@ -313,7 +313,7 @@ public final class KvListing<T> {
    */
   public Stream<T> stream() {
     ListingScan scan = new ListingScan(keys, reverse, reader, ReadDeadline.ofStream());
-    return items.stream(scan, null).map(item -> item.value().get());
+    return items.values(scan);
   }
 
   /**

@@ -8,10 +8,10 @@ import io.kvorum.api.internal.ListingReads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Spliterator;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,12 @@ public record ItemPipeline<T>(
 
   private static final int STREAMED_GROUPS = 1_000;
 
-  public record Item<T>(Match match, Supplier<T> value) {}
+  public record Item<T>(Match match, Supplier<T> value) {
+    Item<T> computed() {
+      T result = value.get();
+      return new Item<>(match, () -> result);
+    }
+  }
 
   public <U> ItemPipeline<U> map(Function<? super T, ? extends U> function) {
     return new ItemPipeline<>(
@@ -101,14 +106,14 @@ public record ItemPipeline<T>(
 
   /** The first items; behind a position, none are skipped. */
   public List<Item<T>> first(ListingScan scan, byte @Nullable [] after, int wanted) {
-    Supplier<@Nullable Item<T>> items =
+    MatchCursor matches =
         open(
             scan,
             after,
             isFiltered || skip > 0 ? STREAMED_GROUPS : Math.max(wanted, wanted + 1),
             rest -> isFiltered ? rest.all() : rest.first(wanted));
     List<Item<T>> found = new ArrayList<>();
-    for (Item<T> item; found.size() < wanted && (item = items.get()) != null; ) {
+    for (Item<T> item; found.size() < wanted && (item = next(matches, scan.time())) != null; ) {
       found.add(item);
     }
     return found;
@@ -116,58 +121,89 @@ public record ItemPipeline<T>(
 
   /** All items. Nothing is read before the stream is consumed. */
   public Stream<Item<T>> stream(ListingScan scan, byte @Nullable [] after) {
-    return StreamSupport.stream(() -> source(scan, after), EntryPages.KIND, false);
+    return stream(scan, after, item -> item);
   }
 
-  /* The stream itself never splits, but Stream.concat may hand all of it to a pool's thread. */
-  private Spliterator<Item<T>> source(ListingScan scan, byte @Nullable [] after) {
-    ListingReads.Body body = scan.reader().callersBody();
-    // Only the body's thread can choose the snapshot, and groups choose theirs late.
-    ListingScan pinned = body != null && isGrouped ? scan.pinned() : scan;
-    Supplier<@Nullable Item<T>> items = open(pinned, after, STREAMED_GROUPS, ListingScan::streamed);
-    Supplier<@Nullable Item<T>> read = body == null ? items : () -> body.continueListing(items);
-    boolean canResume = !isGrouped && !scan.keys().isMerged();
-    return new UnsplitItems<>(new Steps<>(read, scan.time(), canResume), EntryPages.KIND);
+  /** The values of all items. */
+  public Stream<T> values(ListingScan scan) {
+    return stream(scan, null, Item::computed).map(item -> item.value().get());
   }
 
-  /** The steps of a stream. One that is repeated after an interrupt or an outage loses no item. */
-  private static final class Steps<E> implements Supplier<@Nullable E> {
-    private final Supplier<@Nullable E> items;
+  private Stream<Item<T>> stream(
+      ListingScan scan, byte @Nullable [] after, UnaryOperator<Item<T>> finish) {
+    return StreamSupport.stream(
+        () -> new UnsplitItems<>(new Steps(scan, after, finish), EntryPages.KIND),
+        EntryPages.KIND,
+        false);
+  }
+
+  /**
+   * The steps of a stream. One that is repeated after a {@link TryLaterException}, of a read or of
+   * the caller's functions, loses no item. Any other exception of a function passes its item over.
+   */
+  private final class Steps implements Supplier<@Nullable Item<T>> {
+    private final MatchCursor matches;
+    private final UnaryOperator<Item<T>> finish;
     private final ReadDeadline time;
 
     /** A merge and a grouping drop their position when a read fails. */
     private final boolean canResume;
 
-    private @Nullable E pending;
+    private @Nullable Match match;
+    private @Nullable Item<T> selected;
     private @Nullable TryLaterException failure;
 
-    Steps(Supplier<@Nullable E> items, ReadDeadline time, boolean canResume) {
-      this.items = items;
-      this.time = time;
-      this.canResume = canResume;
+    /* The stream itself never splits, but Stream.concat may hand all of it to a pool's thread. */
+    Steps(ListingScan scan, byte @Nullable [] after, UnaryOperator<Item<T>> finish) {
+      ListingReads.Body body = scan.reader().callersBody();
+      // Only the body's thread can choose the snapshot, and groups choose theirs late.
+      ListingScan pinned = body != null && isGrouped ? scan.pinned() : scan;
+      MatchCursor all = open(pinned, after, STREAMED_GROUPS, ListingScan::streamed);
+      this.matches = body == null ? all : () -> body.<@Nullable Match>continueListing(all::next);
+      this.finish = finish;
+      this.time = scan.time();
+      this.canResume = !isGrouped && !scan.keys().isMerged();
     }
 
     @Override
-    public @Nullable E get() {
+    public @Nullable Item<T> get() {
+      while (match != null || (match = read()) != null) {
+        boolean comesAgain = false;
+        try {
+          selected = selected == null ? itemOf(match) : selected;
+          if (selected != null) {
+            time.checkAtItem();
+            return finish.apply(selected);
+          }
+        } catch (TryLaterException e) {
+          comesAgain = true;
+          throw e;
+        } finally {
+          if (!comesAgain) {
+            match = null;
+            selected = null;
+          }
+        }
+        time.checkAtEntry();
+      }
+      return null;
+    }
+
+    private @Nullable Match read() {
       if (failure != null) {
         throw new IllegalStateException("a read of the stream has failed; open it again", failure);
       }
       try {
-        pending = pending == null ? items.get() : pending;
+        return matches.next();
       } catch (TryLaterException e) {
         failure = canResume ? null : e;
         throw e;
       }
-      E item = pending;
-      if (item != null) {
-        time.checkAtItem();
-      }
-      pending = null;
-      return item;
     }
   }
 
-  private Supplier<@Nullable Item<T>> open(
+  /* The matches behind the skipped items. */
+  private MatchCursor open(
       ListingScan scan,
       byte @Nullable [] after,
       int groups,
@@ -181,7 +217,7 @@ public record ItemPipeline<T>(
         left--) {
       scan.time().checkAtEntry();
     }
-    return () -> next(matches, scan.time());
+    return matches;
   }
 
   private MatchCursor matches(
@@ -196,12 +232,17 @@ public record ItemPipeline<T>(
 
   private @Nullable Item<T> next(MatchCursor matches, ReadDeadline time) {
     for (Match match = matches.next(); match != null; match = matches.next()) {
-      Supplier<T> value = select.apply(match);
-      if (value != null) {
-        return new Item<>(match, value);
+      Item<T> item = itemOf(match);
+      if (item != null) {
+        return item;
       }
       time.checkAtEntry();
     }
     return null;
+  }
+
+  private @Nullable Item<T> itemOf(Match match) {
+    Supplier<T> value = select.apply(match);
+    return value == null ? null : new Item<>(match, value);
   }
 }
