@@ -6,7 +6,7 @@ import java.util.concurrent.Flow;
 /**
  * A subscriber that is notified when a {@linkplain ReplicatedKv#watch(KeyRange, long) watch} from
  * timestamp 0 skips commits that the store no longer retains. For any other subscriber, the watch
- * logs a warning instead. {@link CommitEvent} has an example.
+ * ends with {@link ReadTimestampCompactedException} instead. {@link CommitEvent} has an example.
  *
  * @since 0.6
  */

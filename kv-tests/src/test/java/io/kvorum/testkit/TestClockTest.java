@@ -168,7 +168,7 @@ class TestClockTest {
 
   @Test
   @Tag("slow")
-  void aWatchFromZeroBeginsAtTheOldestRetainedCommit(
+  void aWatchFromZeroSkipsCompactedCommitsOnlyIfItsSubscriberIsTold(
       KvNode node, LocalCluster cluster, TestClock clock) {
     byte[] high = {(byte) 0xF0};
     node.cluster().createGroup("low", Duration.ofMinutes(1)); // needs the setting replicas
@@ -184,13 +184,11 @@ class TestClockTest {
 
         Queue<Object> fromZero = watch(kv, 0);
         Queue<Object> fromOld = watch(kv, old);
-        await().untilAsserted(() -> assertThat(fromZero).containsExactly(retained));
         assertThat(watchAware(kv, retained))
             .satisfiesExactly(
                 first -> assertThat(((Skipped) first).upToTs()).isBetween(old, retained - 1),
                 second -> assertThat(second).isEqualTo(retained));
-        long live = kv.put(high, KEY).timestamp();
-        await().untilAsserted(() -> assertThat(fromZero).containsExactly(retained, live));
+        await().until(() -> fromZero.peek() instanceof ReadTimestampCompactedException);
         await().until(() -> fromOld.peek() instanceof ReadTimestampCompactedException);
       }
     }
@@ -213,6 +211,8 @@ class TestClockTest {
     assertThat(kv.get(KEY)).isNull();
     assertThat(kv.get(KEY, ReadOptions.at(first))).isEqualTo(KEY);
     assertThat(watchAware(kv, first)).containsExactly(first);
+    Queue<Object> fromZero = watch(kv, 0);
+    await().untilAsserted(() -> assertThat(fromZero).containsExactly(first));
   }
 
   @Test

@@ -81,24 +81,21 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    * @throws io.kvorum.api.StoreCorruptException if a record cannot be read
    */
   public static Page above(StoreReader store, long timestamp, int maxRecords) {
-    return above(store, timestamp, maxRecords, any -> true);
-  }
-
-  /** The same with only the wanted changes. A commit without any is left out. */
-  public static Page above(
-      StoreReader store, long timestamp, int maxRecords, Predicate<Change> isWanted) {
-    RecordPage page = store.recentRecords(recordsAbove(timestamp), maxRecords, PAGE_BYTES);
-    List<KeyValue> records =
-        page.records().isEmpty() && !page.isLast()
-            ? store.scanRecords(recordsAbove(timestamp), 1)
-            : page.records();
+    RecordPage page = records(store, recordsAbove(timestamp), maxRecords);
     List<RecordedCommit> commits = new ArrayList<>();
     long readTo = timestamp;
-    for (KeyValue record : records) {
-      commits.addAll(CommitRecord.decode(record, timestamp, isWanted));
+    for (KeyValue record : page.records()) {
+      commits.addAll(CommitRecord.decode(record, timestamp, any -> true));
       readTo = RecordKeys.commitsTs(record.key());
     }
     return new Page(commits, readTo, page.isLast());
+  }
+
+  static RecordPage records(StoreReader store, KeyRange keys, int maxRecords) {
+    RecordPage page = store.recentRecords(keys, maxRecords, PAGE_BYTES);
+    return page.records().isEmpty() && !page.isLast()
+        ? new RecordPage(store.scanRecords(keys, 1), false)
+        : page;
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
@@ -131,7 +132,8 @@ final class RecentCommitsTest {
     assertThat(allocated).isLessThan(200_000);
     assertThat(commitsAbove(0)).containsExactly(1L);
     assertThat(RecordedCommit.above(store, 1, 16).commits().get(0).changes()).hasSize(20_000);
-    RecordedCommit.Page ofOtherKeys = RecordedCommit.above(store, 1, 16, any -> false);
+    RecordedCommit.Page ofOtherKeys =
+        new CommitPages(store).above(1, 2, 16, KeyRange.all(), any -> false);
     assertThat(ofOtherKeys.commits()).isEmpty();
     assertThat(ofOtherKeys.readTo()).isEqualTo(2);
   }

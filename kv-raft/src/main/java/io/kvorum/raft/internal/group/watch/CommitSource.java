@@ -19,8 +19,6 @@ public interface CommitSource {
 
   /** The commits that a store remembers. */
   static CommitSource of(StoreReader store) {
-    ForkCheck forks = new ForkCheck(store);
-    return (range, afterTs, startTs, reached) ->
-        new EventReader(store, reached, new WatchedRange(range), afterTs, forks, startTs);
+    return new StoredCommits(store, new ForkCheck(store));
   }
 }

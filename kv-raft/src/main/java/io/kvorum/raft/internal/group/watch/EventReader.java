@@ -7,8 +7,8 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.interpret.CommitPages;
 import io.kvorum.fsm.interpret.RecordedCommit;
-import io.kvorum.raft.internal.group.read.ForkCheck;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,6 +29,7 @@ final class EventReader implements CommitReader {
   static final int MAX_RECORDS = 256;
 
   private final StoreReader store;
+  private final CommitPages pages;
   private final LongSupplier lastApplied;
   private final WatchedRange range;
   private final Runnable checkStart;
@@ -46,30 +47,22 @@ final class EventReader implements CommitReader {
 
   /**
    * @param lastApplied the highest commit timestamp that is certain to be visible in the store
-   */
-  EventReader(StoreReader store, LongSupplier lastApplied, WatchedRange range, long afterTs) {
-    this(store, lastApplied, range, afterTs, new ForkCheck(store), afterTs);
-  }
-
-  /**
-   * A reader for a part of a longer watch.
-   *
    * @param afterTs the position of the watch, maybe in a history that the group has left since
    * @param startTs where the subscriber has begun
    */
   EventReader(
-      StoreReader store,
+      StoredCommits commits,
       LongSupplier lastApplied,
       WatchedRange range,
       long afterTs,
-      ForkCheck forks,
       long startTs) {
     this.checkStart =
         () -> {
-          forks.checkStart(startTs);
-          forks.check(afterTs);
+          commits.forks().checkStart(startTs);
+          commits.forks().check(afterTs);
         };
-    this.store = store;
+    this.store = commits.store();
+    this.pages = commits.pages();
     this.lastApplied = lastApplied;
     this.range = range;
     this.position = afterTs;
@@ -123,7 +116,8 @@ final class EventReader implements CommitReader {
   private void read(long wanted) {
     long applied = lastApplied.getAsLong(); // before the page: it has all that is visible now
     long records = Math.max(Math.min(wanted, MAX_RECORDS), fruitless);
-    RecordedCommit.Page read = RecordedCommit.above(store, position, (int) records, range::covers);
+    RecordedCommit.Page read =
+        pages.above(position, applied, (int) records, range.range(), range::covers);
     long oldest = store.minRetainedTs(); // after the page: what it lacks was below this
     if (position < oldest) {
       throw new ReadTimestampCompactedException(position, oldest);

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.watch;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.fsm.interpret.RecordedCommit.Change;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
-import io.kvorum.raft.internal.group.read.ForkCheck;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -39,8 +38,8 @@ public final class IdleWatches {
   /** A client's watch that is further behind than this many pages reads for itself. */
   private static final int CATCH_UP_PAGES = 64;
 
-  private final CheckpointableStore store;
-  private final ForkCheck forks;
+  private final StoreReader store;
+  private final StoredCommits commits;
   private final AppliedWaiters applied;
   private final Executor threads;
   private final Ticker ticker;
@@ -50,9 +49,9 @@ public final class IdleWatches {
   private long position;
   private boolean walks;
 
-  IdleWatches(CheckpointableStore store, AppliedWaiters applied, Executor threads, Ticker ticker) {
-    this.store = store;
-    this.forks = new ForkCheck(store);
+  IdleWatches(StoredCommits commits, AppliedWaiters applied, Executor threads, Ticker ticker) {
+    this.store = commits.store();
+    this.commits = commits;
     this.applied = applied;
     this.threads = threads;
     this.ticker = ticker;
@@ -102,7 +101,7 @@ public final class IdleWatches {
       super(range, afterTs);
       this.startTs = afterTs;
       this.progress = progress;
-      this.own = new EventReader(store, applied::lastCommitTs, range, afterTs);
+      this.own = new EventReader(commits, applied::lastCommitTs, range, afterTs, afterTs);
     }
 
     /** Completes when there may be something to deliver at or above this timestamp. */
@@ -237,7 +236,7 @@ public final class IdleWatches {
         }
         Watch watch = new OfClient(one);
         try {
-          forks.checkStart(one.afterTs());
+          commits.forks().checkStart(one.afterTs());
           behind.add(watch);
           from = Math.min(from, one.afterTs());
         } catch (ReadTimestampCompactedException e) {
@@ -376,10 +375,9 @@ public final class IdleWatches {
     if (from < store.minRetainedTs()) { // after the page: what it lacks was below this
       return null;
     }
-    List<RecordedCommit> commits = page.commits();
-    long last = commits.isEmpty() ? from : commits.get(commits.size() - 1).commitTs();
-    long to = page.isLast() ? Math.max(last, end) : last;
-    return new Page(from, to, commits, page.isLast(), StateReads.twoPhases(store).holdingsTs());
+    long to = page.isLast() ? Math.max(page.readTo(), end) : page.readTo();
+    return new Page(
+        from, to, page.commits(), page.isLast(), StateReads.twoPhases(store).holdingsTs());
   }
 
   private void advance(Page page) {

@@ -8,8 +8,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reader of a watch from timestamp 0, which begins at the oldest retained commit. It skips
- * compacted commits only until the subscriber has got an event or the watch has caught up.
+ * The reader of a {@link io.kvorum.api.WatchSubscriber} from timestamp 0, which begins at the
+ * oldest retained commit. It skips compacted commits only until the subscriber has got an event or
+ * the watch has caught up.
  */
 final class OldestReader implements CommitReader {
 

@@ -217,20 +217,9 @@ final class Subscription implements Flow.Subscription, Runnable {
   }
 
   private void reportSkipped(Flow.Subscriber<? super CommitEvent> known) {
-    if (reader.skippedTs() == skippedTs || cancelled) {
-      return;
-    }
-    skippedTs = reader.skippedTs();
-    if (known instanceof WatchSubscriber aware) {
+    if (reader.skippedTs() != skippedTs && !cancelled && known instanceof WatchSubscriber aware) {
+      skippedTs = reader.skippedTs();
       signal(() -> aware.onSkipped(skippedTs));
-    } else {
-      LOG.warn(
-          "a watch skipped the commits up to timestamp {}, because they were already"
-              + " compacted. To be notified of such gaps, make {} implement WatchSubscriber. A"
-              + " watch that starts at timestamp 0 may skip commits; start it at 1 to get an"
-              + " error instead",
-          skippedTs,
-          known.getClass().getName());
     }
   }
 

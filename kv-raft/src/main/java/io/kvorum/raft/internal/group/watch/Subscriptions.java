@@ -5,6 +5,7 @@ import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.WatchSubscriber;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserThreads;
@@ -82,7 +83,7 @@ public class Subscriptions {
     StackReserve.check();
     if (subscriber instanceof ShardingWatch watch) {
       subscribe(watch.subscriber(), afterTs, watch.walks(walkAfter, progress), progress);
-    } else if (afterTs == 0) {
+    } else if (afterTs == 0 && subscriber instanceof WatchSubscriber) {
       OldestReader reader = new OldestReader(walkAfter, progress);
       start(subscriber, new Walk(reader, reader::whenReached), progress);
     } else {

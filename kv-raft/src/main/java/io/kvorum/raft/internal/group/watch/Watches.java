@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.watch;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** The watches of a replica, which reads the commits in its own store. Thread-safe. */
 public final class Watches extends Subscriptions {
 
-  private final CheckpointableStore store;
+  private final StoreReader store;
   private final AppliedWaiters applied;
   private final LongSupplier epochMillis;
   private final IdleWatches idle;
@@ -30,15 +30,15 @@ public final class Watches extends Subscriptions {
    */
   public Watches(
       String node,
-      CheckpointableStore store,
+      StoredCommits commits,
       AppliedWaiters applied,
       Scheduler scheduler,
       LongSupplier epochMillis) {
     super(node, scheduler);
-    this.store = store;
+    this.store = commits.store();
     this.applied = applied;
     this.epochMillis = epochMillis;
-    this.idle = new IdleWatches(store, applied, threads, scheduler);
+    this.idle = new IdleWatches(commits, applied, threads, scheduler);
   }
 
   /**

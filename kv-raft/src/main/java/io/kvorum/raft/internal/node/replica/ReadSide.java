@@ -15,7 +15,7 @@ import io.kvorum.raft.internal.group.read.ReadLease;
 import io.kvorum.raft.internal.group.read.ReadLeaseGrants;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
-import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.group.watch.StoredCommits;
 import io.kvorum.raft.internal.group.watch.Watches;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -44,7 +44,7 @@ final class ReadSide {
   final GroupBlobs groupBlobs;
   final LargeReads largeReads;
   final GroupReads groupReads;
-  final CommitSource commits;
+  final StoredCommits commits;
   final ReadCalls readCalls;
 
   /**
@@ -98,8 +98,9 @@ final class ReadSide {
             new ForkCheck(ServedStore.of(state)),
             context.threads().readers(),
             context.settings().retention());
+    this.commits = new StoredCommits(state.store(), new ForkCheck(state.store()));
     this.watches =
-        new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
+        new Watches(context.id(), commits, state.applied(), scheduler, state.clock()::millis);
     this.blobSource = new BlobSource(context.blobs(), true, others, handle.links());
     this.groupBlobs = new GroupBlobs(context, state, readTimestamps, blobSource, others);
     this.largeReads =
@@ -111,10 +112,9 @@ final class ReadSide {
             readTimestamps,
             context.threads().readers(),
             lifecycle);
-    this.commits = CommitSource.of(state.store());
     this.readCalls =
         new ReadCalls(
-            state.store(),
+            commits,
             state.applied(),
             remoteTimestamps,
             new FeedCalls(

@@ -25,6 +25,7 @@ import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitReader;
 import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.group.watch.StoredCommits;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.EventProto;
@@ -76,18 +77,18 @@ public final class ReadCalls implements AutoCloseable {
    *     for each other
    */
   public ReadCalls(
-      StoreReader store,
+      StoredCommits commits,
       AppliedWaiters applied,
       Function<Scope, TimestampSource> timestamps,
       FeedCalls feeds,
       Executor threads,
       Scheduler scheduler) {
     this.feeds = feeds;
-    this.store = store;
+    this.store = commits.store();
     this.prefetching = store.prefetching();
     this.applied = applied;
     this.scheduler = scheduler;
-    this.commits = CommitSource.of(store);
+    this.commits = commits;
     this.timestamps = timestamps;
     this.threads = threads;
     this.cursors = new OpenForCallers(CURSORS, threads, scheduler);

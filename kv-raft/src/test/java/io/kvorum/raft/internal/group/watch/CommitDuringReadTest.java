@@ -41,7 +41,12 @@ final class CommitDuringReadTest {
                     return result;
                   });
       EventReader reader =
-          new EventReader(racing, store.waiters::lastCommitTs, new WatchedRange(KeyRange.all()), 0);
+          new EventReader(
+              WatchedStore.commitsOf(racing),
+              store.waiters::lastCommitTs,
+              new WatchedRange(KeyRange.all()),
+              0,
+              0);
       List<Long> delivered = new ArrayList<>();
       for (int page = 0; page < 3; page++) {
         CommitEvent event = reader.next(9);

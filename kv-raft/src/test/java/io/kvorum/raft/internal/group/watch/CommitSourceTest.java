@@ -24,7 +24,7 @@ final class CommitSourceTest {
       long kept = group.put("k", "kept");
       long fork = group.apply(new Request.BeginHistory(UUID.randomUUID(), kept + 100));
       long after = group.put("k", "after");
-      CommitSource commits = CommitSource.of(group.store);
+      CommitSource commits = group.commits;
       LongFunction<CommitReader> at =
           position -> commits.open(KeyRange.all(), position, start, () -> after);
 

@@ -24,7 +24,7 @@ final class IdleWatchesTest {
   private final WatchedStore store = new WatchedStore();
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final IdleWatches idle =
-      new IdleWatches(store.store, store.waiters, tasks::add, new ManualClock());
+      new IdleWatches(store.commits, store.waiters, tasks::add, new ManualClock());
 
   @AfterEach
   void close() {

@@ -41,9 +41,10 @@ final class LargeCommitsTest {
       List<Integer> pageBytes = new ArrayList<>();
       EventReader reader =
           new EventReader(
-              measured(store, pageBytes),
+              WatchedStore.commitsOf(measured(store, pageBytes)),
               store.waiters::lastCommitTs,
               new WatchedRange(KeyRange.all()),
+              0,
               0);
 
       List<Long> delivered = new ArrayList<>();

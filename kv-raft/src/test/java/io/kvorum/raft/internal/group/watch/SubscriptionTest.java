@@ -54,7 +54,8 @@ final class SubscriptionTest {
           pages.add(to.events.size());
           return store.waiters.lastCommitTs();
         };
-    EventReader reader = new EventReader(store.store, beforePage, new WatchedRange(range), afterTs);
+    EventReader reader =
+        new EventReader(store.commits, beforePage, new WatchedRange(range), afterTs, afterTs);
     Subscription subscription =
         new Subscription(
             to,

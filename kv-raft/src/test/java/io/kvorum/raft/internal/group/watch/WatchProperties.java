@@ -86,7 +86,11 @@ class WatchProperties {
       WatchedStore store, ArrayDeque<Runnable> turns, TestSubscriber subscriber, Start start) {
     EventReader reader =
         new EventReader(
-            store.store, store.waiters::lastCommitTs, new WatchedRange(RANGE), start.after());
+            store.commits,
+            store.waiters::lastCommitTs,
+            new WatchedRange(RANGE),
+            start.after(),
+            start.after());
     new Subscription(
             subscriber,
             reader,

@@ -6,11 +6,13 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.ForkCheck;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +25,12 @@ public final class WatchedStore implements AutoCloseable {
 
   final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
   public final AppliedWaiters waiters = new AppliedWaiters(LogPosition.NONE, 0);
+  final StoredCommits commits = commitsOf(store);
   private long index;
+
+  static StoredCommits commitsOf(StoreReader store) {
+    return new StoredCommits(store, new ForkCheck(store));
+  }
 
   /** Applies one entry and returns the timestamp of its last request. */
   public long apply(Request... requests) {
@@ -43,7 +50,7 @@ public final class WatchedStore implements AutoCloseable {
 
   /** The walk over its commits. */
   public IdleWatches idleWatches(Executor threads, Ticker ticker) {
-    return new IdleWatches(store, waiters, threads, ticker);
+    return new IdleWatches(commits, waiters, threads, ticker);
   }
 
   /** Takes over the content of another replica, as when it has fallen behind. */

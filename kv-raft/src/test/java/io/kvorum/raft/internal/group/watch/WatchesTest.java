@@ -29,7 +29,7 @@ final class WatchesTest {
   private final WatchedStore store = new WatchedStore();
   private final Scheduler scheduler = Scheduler.SYSTEM.open("n1");
   private final Watches watches =
-      new Watches("n1", store.store, store.waiters, scheduler, System::currentTimeMillis);
+      new Watches("n1", store.commits, store.waiters, scheduler, System::currentTimeMillis);
 
   @AfterEach
   void close() throws InterruptedException {
