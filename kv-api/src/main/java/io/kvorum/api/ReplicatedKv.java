@@ -215,12 +215,13 @@ public interface ReplicatedKv {
    * other nodes may be written; each run of the body then writes again.
    *
    * <p>The commit also checks the reads that the body makes through this store, or a map or counter
-   * of it. Such a read shows committed data, without the transaction's own writes. An asynchronous
-   * read, a cursor or a stream counts if the body's thread began it, up to the point that it has
-   * reached when the body ends. These are not checked: a read that names its {@link ReadOptions}, a
-   * read that another thread begins, a page whose token was made outside the run, a mirror and a
-   * watch. If a run writes nothing and must be repeated, the checked reads use the snapshot of the
-   * next run; a scan across groups then needs all groups.
+   * of it. Such a read shows committed data, so it throws {@link IllegalStateException} if it meets
+   * a key that the transaction has written before the read began. An asynchronous read, a cursor or
+   * a stream counts if the body's thread began it, up to the point that it has reached when the
+   * body ends. These are not checked: a read that names its {@link ReadOptions}, a read that
+   * another thread begins, a page whose token was made outside the run, a mirror and a watch. If a
+   * run writes nothing and must be repeated, the checked reads use the snapshot of the next run; a
+   * scan across groups then needs all groups.
    *
    * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
    * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an
@@ -451,10 +452,9 @@ public interface ReplicatedKv {
    * {@code subscribe} returns, in the calling thread.
    *
    * @param range only changes of these keys are published
-   * @param afterTs 0 for all commits that are retained when the subscriber first requests some,
-   *     without an error for older ones; a {@link WatchSubscriber} is notified of those. Pass 1 to
-   *     get either all commits or the error. The timestamp may lie above the newest commit, and the
-   *     watch then begins at that timestamp
+   * @param afterTs 0 for all commits. If some are compacted, a {@link WatchSubscriber} is told so
+   *     and gets the rest; any other subscriber gets the error. The timestamp may lie above the
+   *     newest commit, and the watch then begins at that timestamp
    */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs);
 

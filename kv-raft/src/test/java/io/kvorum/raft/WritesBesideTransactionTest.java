@@ -78,10 +78,10 @@ class WritesBesideTransactionTest {
                   tx.put(KEY, KEY);
                   return runs.incrementAndGet();
                 };
-            assertThatThrownBy(() -> kv.transact(body))
+            assertThatThrownBy(() -> kv.transact(body), name)
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageStartingWith(name + " was called on the store inside the body")
-                .hasMessageContaining("write through the body's Transaction");
+                .hasMessageStartingWith("a write without in(tx) is not allowed inside the body")
+                .hasMessageContaining("map.in(tx).put");
             assertThatThrownBy(kv.transactAsync(body)::join)
                 .hasRootCauseInstanceOf(IllegalStateException.class);
             assertThat(runs).hasValue(0);

@@ -18,6 +18,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvNode;
+import io.kvorum.records.Table;
 import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -126,6 +128,83 @@ final class ReadsInBodyTest {
           }
           kv.counter("written").add(tx, 1);
           return found;
+        });
+  }
+
+  @Test
+  void aReadThroughTheStoreThatWouldMissAnOwnWriteIsRefused() {
+    stores.forEach(
+        kv -> {
+          fill(kv);
+          List<Consumer<Transaction>> writes =
+              List.of(tx -> map(kv).in(tx).put("6", 1L), tx -> kv.counter("m/6").add(tx, 1));
+          Map<String, Predicate<Transaction>> reads = reads(kv);
+          reads.keySet().removeIf(name -> name.contains("tx"));
+          for (Consumer<Transaction> write : writes) {
+            reads.forEach(
+                (name, read) ->
+                    assertThatThrownBy(
+                            () ->
+                                kv.transact(
+                                    tx -> {
+                                      write.accept(tx);
+                                      return read.test(tx);
+                                    }),
+                            name)
+                        .hasMessageContainingAll(
+                            "own write of \"m/6\"", "in(tx)", "ReadOptions.linearizable()"));
+          }
+          assertThat(map(kv).get("6")).isNull();
+        });
+  }
+
+  @Test
+  void readsThroughTheStoreThatMeetNoOwnWriteStay() {
+    stores.forEach(
+        kv -> {
+          fill(kv);
+          KvMap<String, Long> map = map(kv);
+          kv.transact(
+              tx -> {
+                map.in(tx).put("6", 1L);
+                assertThat(map.get("1000")).isZero();
+                assertThat(map.keys().first()).isEqualTo("1000");
+                assertThat(map.keys().page(null, 100).items()).hasSize(100);
+                assertThat(map.keys().to("2").count()).isEqualTo(150);
+                assertThat(map.get("6", ReadOptions.linearizable())).isNull();
+                return null;
+              });
+          kv.transact(
+              tx -> {
+                map.keys().stream().forEach(key -> map.in(tx).put("9" + key, 2L)); // ahead of it
+                return null;
+              });
+          assertThat(map.size()).isEqualTo(2 * 151);
+        });
+  }
+
+  record Booking(String guest, String room, int nights) {}
+
+  @Test
+  void aListingByAnIndexIsRefusedOnlyForItsOwnRows() {
+    stores.forEach(
+        kv -> {
+          Table<String, Booking> bookings =
+              Table.builder("bookings", Booking.class, "guest", String.class)
+                  .index("by-room", "room")
+                  .open(kv);
+          bookings.insertAll(List.of(new Booking("ann", "7", 1), new Booking("bob", "8", 1)));
+          kv.transact(
+              tx -> {
+                bookings.in(tx).put(new Booking("ann", "7", 2));
+                bookings.in(tx).insert(new Booking("cy", "9", 1));
+                var byRoom = bookings.entriesBy("by-room");
+                assertThat(byRoom.under("8").stream()).hasSize(1);
+                assertThat(byRoom.under("8").count()).isOne();
+                assertThatThrownBy(byRoom.under("7")::first).hasMessageContaining("in(tx)");
+                assertThatThrownBy(byRoom.under("9")::count).hasMessageContaining("in(tx)");
+                return null;
+              });
         });
   }
 
@@ -232,12 +311,13 @@ final class ReadsInBodyTest {
           kv.transact(
               tx -> {
                 counter.add(tx, 2);
-                assertThat(counter.get()).isZero();
+                assertThat(counter.get(ReadOptions.linearizable())).isZero();
                 assertThat(counter.get(tx)).isEqualTo(2);
                 tx.copy(bytes("a"), bytes("b"));
                 tx.copy(bytes("b"), bytes("c"));
                 tx.put(bytes("a"), bytes("short"));
-                assertThat(Arrays.equals(content(kv.openStream(bytes("a"))), large)).isTrue();
+                LargeValue committed = kv.openStream(bytes("a"), ReadOptions.linearizable());
+                assertThat(Arrays.equals(content(committed), large)).isTrue();
                 assertThat(Arrays.equals(content(tx.openStream(bytes("c"))), large)).isTrue();
                 assertThat(content(tx.openStream(bytes("a")))).isEqualTo(bytes("short"));
                 return true;

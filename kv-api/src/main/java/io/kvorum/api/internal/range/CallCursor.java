@@ -4,6 +4,7 @@ package io.kvorum.api.internal.range;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.MissedWriteException;
 import java.util.function.Supplier;
 
 /**
@@ -32,6 +33,8 @@ public final class CallCursor implements MvccCursor, FetchingCursor {
   public static <T> T step(Supplier<T> step, Runnable checkServing) {
     try {
       return step.get();
+    } catch (MissedWriteException callersMistake) {
+      throw callersMistake;
     } catch (IllegalStateException e) {
       checkServing.run();
       throw new UnavailableException(

@@ -5,16 +5,16 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.internal.range.FetchingCursor;
 
 /** A cursor that a body has opened through the store, see {@link StoreReads}. */
-record CheckedCursor(MvccCursor cursor, StoreReads.Scan scan, ScanProgress progress)
+record CheckedCursor(MvccCursor cursor, StoreReads.Scan scan)
     implements MvccCursor, FetchingCursor {
 
   @Override
   public boolean next() {
     boolean hasNext = cursor.next();
     if (hasNext) {
-      progress.pass(cursor.key());
+      scan.pass(cursor.key());
     } else {
-      progress.complete();
+      scan.complete();
     }
     return hasNext;
   }

@@ -52,17 +52,15 @@ public record CurrentTransaction(
   /**
    * Refuses a write to the node beside a transaction of that node.
    *
-   * @param call the name of the method that would write
    * @throws IllegalStateException if a body of this node runs in this thread
    */
   public static void refuseWrite(StoreId store, String call) {
     for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
       if (body.store == store) {
         throw new IllegalStateException(
-            call
-                + " was called on the store inside the body of a transaction. This is not"
-                + " allowed, because a retry of the body would repeat the write; write through"
-                + " the body's Transaction, or after transact has returned");
+            "a write without in(tx) is not allowed inside the body of a transaction, because a"
+                + " retry of the body would repeat it. Write through the transaction, as in"
+                + " map.in(tx).put(key, value), or after the body has returned");
       }
     }
   }

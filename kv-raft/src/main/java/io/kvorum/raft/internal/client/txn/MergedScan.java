@@ -21,6 +21,7 @@ final class MergedScan {
   private final SnapshotCache snapshot;
   private final long readTs;
   private final boolean reverse;
+  private boolean hasPassedDeletes;
 
   MergedScan(SnapshotCache snapshot, long readTs, boolean reverse) {
     this.reverse = reverse;
@@ -53,6 +54,7 @@ final class MergedScan {
         if (value != null) {
           found.add(new KeyValue(write.key().clone(), value.clone()));
         }
+        hasPassedDeletes |= value == null;
         if (order == 0) {
           entries.hide();
         }
@@ -60,6 +62,10 @@ final class MergedScan {
       }
     }
     return found;
+  }
+
+  boolean hasPassedDeletes() {
+    return hasPassedDeletes;
   }
 
   private int compare(byte[] a, byte[] b) {

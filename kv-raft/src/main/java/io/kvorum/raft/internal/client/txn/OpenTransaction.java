@@ -63,6 +63,7 @@ public final class OpenTransaction extends TransactionAttempt {
 
   private final StoreReader store;
   private final SnapshotCache snapshot;
+  private final KnownCounts counts;
   private final ArgumentChecks checks;
   private final long readTs;
   private final long begun;
@@ -70,6 +71,8 @@ public final class OpenTransaction extends TransactionAttempt {
   private final Ticker ticker;
 
   private final NavigableMap<byte[], Mutation> writes = new TreeMap<>(Arrays::compareUnsigned);
+
+  private final EmptiedRanges emptied = new EmptiedRanges(writes);
 
   /** The own writes that are copies of large values. */
   private final NavigableMap<byte[], Copy> copies = new TreeMap<>(Arrays::compareUnsigned);
@@ -128,6 +131,7 @@ public final class OpenTransaction extends TransactionAttempt {
     super(thread);
     this.store = store;
     this.snapshot = new SnapshotCache(store, readTs);
+    this.counts = new KnownCounts(snapshot);
     this.checks = checks;
     this.readTs = readTs;
     this.isOfGroup = isOfGroup;
@@ -172,6 +176,18 @@ public final class OpenTransaction extends TransactionAttempt {
 
   SnapshotCache cache() {
     return snapshot;
+  }
+
+  boolean hasWritten(byte[] key) {
+    return writes.containsKey(key) || deferred.containsKey(key);
+  }
+
+  /** The first key of a range with an own write, and the first with an update, as far as any. */
+  Stream<byte[]> firstWritten(KeyRange range, boolean reverse) {
+    return Stream.of(writes, deferred)
+        .map(own -> Ranges.within(own, range))
+        .filter(own -> !own.isEmpty())
+        .map(own -> reverse ? own.lastKey() : own.firstKey());
   }
 
   void noteStoreRead(byte[] key) {
@@ -642,16 +658,26 @@ public final class OpenTransaction extends TransactionAttempt {
     }
     unfinishedScans.add(range);
     List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
-    ScanProgress progress = new ScanProgress(range, reverse);
-    List<KeyValue> found =
-        new MergedScan(snapshot, readTs, reverse)
-            .scan(range, limit, lastWrites(range, reverse), progress);
+    MergedScan merged = new MergedScan(snapshot, readTs, reverse);
+    List<KeyValue> found = new ArrayList<>();
+    for (KeyRange part = emptied.firstUnknown(range, reverse); part != null; ) {
+      ScanProgress progress = new ScanProgress(range, part, reverse);
+      found.addAll(merged.scan(part, limit - found.size(), lastWrites(part, reverse), progress));
+      progress.passed().forEach(this::remember);
+      byte[] bound = Ranges.farBound(part, reverse);
+      part =
+          bound == null || found.size() == limit
+              ? null
+              : emptied.firstUnknown(Ranges.beyond(range, bound, reverse), reverse);
+    }
+    if (merged.hasPassedDeletes()) {
+      emptied.scanned(range, reverse, found, found.size() < limit);
+    }
     found.replaceAll(
         entry -> {
           Copy copy = copies.get(entry.key());
           return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
         });
-    progress.passed().forEach(this::remember);
     unfinishedScans.remove(range);
     return found;
   }
@@ -665,9 +691,15 @@ public final class OpenTransaction extends TransactionAttempt {
   @Override
   public KeyQuery.@Nullable Answer count(KeyCount query) {
     thread.check();
-    long puts = 0;
     for (KeyRange range : query.ranges()) {
       List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
+    }
+    KeyQuery.Answer known = counts.answer(query);
+    if (known != null) {
+      return known;
+    }
+    long puts = 0;
+    for (KeyRange range : query.ranges()) {
       puts += visible(lastWrites(range, false).rest());
     }
     if (query.limit() <= puts) {
@@ -684,12 +716,20 @@ public final class OpenTransaction extends TransactionAttempt {
       answer.counts()[i] +=
           visible(last) - snapshot.countPresent(last.stream().map(Mutation::key).toList());
     }
+    if (answer != null && pending.keysIn(span).isEmpty()) {
+      counts.keep(query, answer);
+    }
     unfinishedScans.remove(span);
     return answer;
   }
 
   private long visible(List<Mutation> last) {
-    return last.stream().filter(write -> MergedScan.visible(write, readTs) != null).count();
+    return last.stream().mapToInt(this::values).sum();
+  }
+
+  /* 1 if the write leaves a value to read, else 0. */
+  private int values(@Nullable Mutation write) {
+    return write == null || MergedScan.visible(write, readTs) == null ? 0 : 1;
   }
 
   private KeyQuery.Answer countByScan(KeyCount query) {
@@ -729,6 +769,10 @@ public final class OpenTransaction extends TransactionAttempt {
     long freed = earlier == null ? 0 : TurnWrites.size(earlier);
     checkRoom(earlier == null ? 1 : 0, size - freed);
     Mutation unused = writes.put(mutation.key(), mutation);
+    if (values(mutation) > 0) {
+      emptied.filled(mutation.key());
+    }
+    counts.wrote(mutation.key(), earlier == null, values(mutation) - values(earlier));
     copies.remove(mutation.key());
     keptExpiries.remove(mutation.key());
     dropUpdates(mutation.key());

@@ -21,9 +21,13 @@ final class ScanProgress {
   private int count; // of the keys passed in rest
   private boolean isComplete;
 
-  ScanProgress(KeyRange range, boolean reverse) {
+  /**
+   * @param range as the body has asked for it
+   * @param part of the range; the scan walks only over this
+   */
+  ScanProgress(KeyRange range, KeyRange part, boolean reverse) {
     this.range = range;
-    this.rest = range;
+    this.rest = part;
     this.reverse = reverse;
   }
 

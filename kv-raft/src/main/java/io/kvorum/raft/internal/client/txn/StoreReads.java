@@ -7,7 +7,10 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.call.MissedWriteException;
 import io.kvorum.raft.internal.net.protocol.ReadKind;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,17 +30,24 @@ import org.jspecify.annotations.Nullable;
  *
  * A run that commits nothing has no such check. It counts if the group is still at the snapshot.
  * Otherwise the body runs again, pinned: these reads then use the timestamp of the snapshot.
+ *
+ * A scan is refused only once it passes an own write, so its limit and its index count. A listing
+ * shows the state at its start, so a body may write the rows that it streams.
  */
 
 /**
  * The reads that a body makes through the store instead of its {@link io.kvorum.api.Transaction}.
- * They join the transaction's read set. For the body's thread, except for a {@link Scan} and the
- * further pages of a listing.
+ * They join the transaction's read set, and are refused if they would miss one of its writes. For
+ * the body's thread, except for a {@link Scan} and the further pages of a listing.
  */
 public final class StoreReads {
 
-  /** A scan whose later pages will name its timestamp. */
-  private record Listing(KeyRange range, long timestamp) {}
+  /**
+   * A scan whose later pages will name its timestamp.
+   *
+   * @param followsWrites whether the body had written in the range when the scan began
+   */
+  private record Listing(KeyRange range, long timestamp, boolean followsWrites) {}
 
   private record Continuation(StoreId store, StoreReads reads) implements ListingReads.Body {
     @Override
@@ -129,6 +139,17 @@ public final class StoreReads {
   }
 
   private ReadOptions read(byte[] key) {
+    refuseIfWritten(key);
+    return note(key);
+  }
+
+  private void refuseIfWritten(byte[] key) {
+    if (run.partFor(key).hasWritten(key)) {
+      throw new MissedWriteException(key);
+    }
+  }
+
+  private ReadOptions note(byte[] key) {
     OpenTransaction part = run.partFor(key);
     part.noteStoreRead(key);
     hasKeys = true;
@@ -137,9 +158,14 @@ public final class StoreReads {
 
   /* A listing through an index fetches its values by key. */
   private void readInListing(List<byte[]> keys, long timestamp) {
-    keys.stream()
-        .filter(key -> continuesListing(KeyRange.only(key), timestamp))
-        .forEach(isInBodysThread() ? this::read : keysOfOtherThreads::add);
+    for (byte[] key : keys) {
+      Listing listing = listingOf(KeyRange.only(key), timestamp);
+      if (listing != null && isInBodysThread()) {
+        ReadOptions unused = listing.followsWrites() ? read(key) : note(key);
+      } else if (listing != null) {
+        keysOfOtherThreads.add(key);
+      }
+    }
   }
 
   private boolean isInBodysThread() {
@@ -147,20 +173,41 @@ public final class StoreReads {
   }
 
   private @Nullable Scan scan(KeyRange range, boolean reverse, ReadOptions options) {
-    if (options instanceof ReadOptions.At at && !continuesListing(range, at.timestamp())) {
-      return null;
+    boolean followsWrites = true;
+    if (options instanceof ReadOptions.At at) {
+      Listing listing = listingOf(range, at.timestamp());
+      if (listing == null) {
+        return null;
+      }
+      followsWrites = listing.followsWrites() && isInBodysThread();
     }
     Scan scan =
         new Scan(
-            range, reverse, ReadKind.of(options) == ReadKind.DEFAULT ? optionsFor(range) : options);
+            range,
+            reverse,
+            ReadKind.of(options) == ReadKind.DEFAULT ? optionsFor(range) : options,
+            followsWrites ? firstWritten(range, reverse) : null);
     scans.add(scan.progress);
     return scan;
   }
 
-  private boolean continuesListing(KeyRange range, long timestamp) {
+  private @Nullable Listing listingOf(KeyRange range, long timestamp) {
     return listings.stream()
-        .anyMatch(
-            one -> one.timestamp() == timestamp && one.range().intersection(range).equals(range));
+        .filter(
+            one -> one.timestamp() == timestamp && one.range().intersection(range).equals(range))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private byte @Nullable [] firstWritten(KeyRange range, boolean reverse) {
+    return run.partsFor(range).entrySet().stream()
+        .flatMap(piece -> piece.getValue().firstWritten(piece.getKey(), reverse))
+        .min(order(reverse))
+        .orElse(null);
+  }
+
+  private static Comparator<byte[]> order(boolean reverse) {
+    return reverse ? (a, b) -> Arrays.compareUnsigned(b, a) : Arrays::compareUnsigned;
   }
 
   private ReadOptions optionsFor(KeyRange range) {
@@ -185,7 +232,7 @@ public final class StoreReads {
   /** The body has ended, so it cannot depend on what its scans find from now on. */
   void end() {
     hasEnded = true;
-    keysOfOtherThreads.forEach(this::read);
+    keysOfOtherThreads.forEach(this::note);
     for (ScanProgress scan : scans) {
       for (ReadRanges.Range passed : scan.passed()) {
         run.partsFor(passed.keys())
@@ -202,10 +249,16 @@ public final class StoreReads {
     private final KeyRange range;
     private final ScanProgress progress;
     private final ReadOptions options;
+    private final Comparator<byte[]> order;
 
-    private Scan(KeyRange range, boolean reverse, ReadOptions options) {
+    /** The first own write on the scan's way; null if there is none. */
+    private final byte @Nullable [] written;
+
+    private Scan(KeyRange range, boolean reverse, ReadOptions options, byte @Nullable [] written) {
       this.range = range;
-      this.progress = new ScanProgress(range, reverse);
+      this.order = order(reverse);
+      this.written = written;
+      this.progress = new ScanProgress(range, range, reverse);
       this.options = options;
     }
 
@@ -216,26 +269,41 @@ public final class StoreReads {
 
     /** Reads within the range at this timestamp are further pages, and are checked too. */
     public long continuesAt(long timestamp) {
-      listings.addFirst(new Listing(range, timestamp));
+      listings.addFirst(new Listing(range, timestamp, written != null));
       return timestamp;
     }
 
     /** Notes the result of a scan for up to {@code limit} entries. */
     public void found(List<KeyValue> entries, int limit) {
-      entries.forEach(entry -> progress.pass(entry.key().clone()));
+      entries.forEach(entry -> pass(entry.key().clone()));
       if (entries.size() < limit) {
-        progress.complete();
+        complete();
       }
+    }
+
+    void pass(byte[] key) {
+      if (written != null && order.compare(key, written) >= 0) {
+        throw new MissedWriteException(written);
+      }
+      progress.pass(key);
+    }
+
+    void complete() {
+      if (written != null) {
+        throw new MissedWriteException(written);
+      }
+      progress.complete();
     }
 
     /** Notes that all keys of the range were counted. */
     public void counted(int keys) {
+      complete();
       progress.passAll(keys);
     }
 
     /** Notes the keys of a cursor as it moves. */
     public MvccCursor following(MvccCursor cursor) {
-      return new CheckedCursor(cursor, this, progress);
+      return new CheckedCursor(cursor, this);
     }
   }
 }

@@ -192,7 +192,7 @@ class OpenTransactionTest {
   void aLongScanIsCutIntoRangesThatTheLogCanCheckAndThatStayApart() {
     int last = InterpreterLimits.RANGE_KEYS;
     for (boolean reverse : List.of(false, true)) {
-      ScanProgress scan = new ScanProgress(KeyRange.all(), reverse);
+      ScanProgress scan = new ScanProgress(KeyRange.all(), KeyRange.all(), reverse);
       IntStream.rangeClosed(0, last)
           .forEach(i -> scan.pass(Codec.int32().encode(reverse ? last - i : i)));
       scan.complete();
