@@ -191,6 +191,35 @@ class QueuesCommandTest {
   }
 
   @Test
+  void failingJobsAreListedAndRunNow() {
+    Duration hour = Duration.ofHours(1);
+    queue = mails().maxAttempts(9).backoff(hour, hour).open(node.kv());
+    List<String> ids = List.of("a", "b", "c");
+    ids.forEach(id -> queue.enqueueIfAbsent(id, new Mail(id)));
+    queue.enqueueIfAbsent("reminder", new Mail("r"), hour);
+    try (Workers unused = failing()) {
+      await()
+          .atMost(PATIENCE)
+          .until(() -> ids.stream().allMatch(id -> queue.find(id).orElseThrow().attempts() == 1));
+    }
+    assertThat(run(READER, 0, "jobs q --failing --json")).hasLineCount(3);
+    assertThat(Run.of(words(READER, "jobs q --failing --limit 2")).err()).contains("more failing");
+    assertThat(run(MEMBER, 1, "retry q a reminder")).contains("failing job reminder");
+    assertThat(run(MEMBER, 1, "discard q a")).contains("no dead letter a");
+    assertThat(run(READER, 1, "retry q --failing")).contains("access rule");
+
+    assertThat(run(MEMBER, 0, "retry q a")).contains("retried 1 job");
+    Workers busy = queue.work(1, job -> new CountDownLatch(1).await());
+    try {
+      await().atMost(PATIENCE).until(() -> queue.statistics().running() == 1);
+      assertThat(run(MEMBER, 0, "retry q --failing")).contains("retried 2 jobs; passed over 1");
+    } finally {
+      busy.close(Duration.ZERO);
+    }
+    assertThat(queue.jobs(JobState.DELAYED, null, 9).items()).hasSize(1);
+  }
+
+  @Test
   void badInputAndAClosedQueueChangeNothing() {
     bury(List.of("a"));
     Table.builder("t", Mail.class, "to", String.class).open(node.kv());
@@ -204,6 +233,8 @@ class QueuesCommandTest {
             "jobs q --limit 0",
             "retry q",
             "retry q a --all",
+            "retry q a --failing",
+            "jobs q --failing --state dead",
             "retry q \\xff",
             "discard q --all --json")) {
       assertThat(run(MEMBER, 2, bad)).isNotBlank();

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroups;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,6 +136,30 @@ class RecordsStatusTest {
         await().atMost(PATIENCE).until(() -> mails.find(id).isEmpty());
         assertThat(findings.find()).isEmpty();
       }
+    }
+  }
+
+  @Test
+  void allTablesAreExaminedAndASearchThatWasCutGivesNoAllClear() {
+    try (KvNode node = node("data").start()) {
+      Table.builder("t", Mail.class, "id", String.class).open(node.kv());
+      byte[] schema = requireNonNull(node.kv().get("t/schema".getBytes(UTF_8)));
+      node.kv()
+          .write(
+              IntStream.range(0, 320)
+                  .mapToObj(i -> Mutation.put(("t" + i + "/schema").getBytes(UTF_8), schema))
+                  .toList());
+      assertThat(status().out()).contains("tables_and_queues: 321 examined");
+
+      Duration day = Duration.ofDays(1); // no growth
+      for (int from = 0; from < 160_000; from += 8_000) {
+        node.kv()
+            .write(
+                IntStream.range(from, from + 8_000)
+                    .mapToObj(i -> Mutation.put(("a" + i).getBytes(UTF_8), new byte[0], day))
+                    .toList());
+      }
+      assertThat(status().out()).contains("too many prefixes").doesNotContain("problems: none");
     }
   }
 

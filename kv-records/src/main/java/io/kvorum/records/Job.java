@@ -11,6 +11,7 @@ import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.ObservedHandler;
 import io.kvorum.records.internal.queue.Attempt;
+import io.kvorum.records.internal.queue.ErrorText;
 import io.kvorum.records.internal.queue.PayloadReader;
 import io.kvorum.records.internal.queue.QueueStore;
 import java.time.Duration;
@@ -135,8 +136,8 @@ public final class Job<J> {
    * @throws LockLostException if this attempt has lost the job; nothing was written
    * @throws SchemaException if an undo or import has closed the queue; the job goes back without a
    *     failure
-   * @throws IllegalStateException if the job is already completed or postponed, or its handler has
-   *     returned
+   * @throws IllegalStateException if the job is already completed, postponed or given up, or its
+   *     handler has returned
    */
   public void complete(Consumer<Transaction> body) {
     var done = new QueueStore.Settlement(claimed.claim(), QueueStore.Outcome.DONE, "");
@@ -163,6 +164,20 @@ public final class Job<J> {
   public void postpone(Duration delay, Consumer<Transaction> body) {
     long delayMillis = WorkQueue.millisOf(delay);
     settle(tx -> queue.postpone(tx, claimed, delayMillis), body);
+  }
+
+  /**
+   * Makes the job a {@linkplain WorkQueue#deadLetters dead letter} at once, because no further
+   * attempt can succeed. The handler should return after this call. Failures are as for {@link
+   * #complete}.
+   *
+   * @param reason its first 1,000 characters become the letter's error
+   * @since 0.11
+   */
+  public void giveUp(String reason) {
+    String error = ErrorText.of(Preconditions.notNull(reason, "reason"));
+    var dead = new QueueStore.Settlement(claimed.claim(), QueueStore.Outcome.GIVEN_UP, error);
+    settle(tx -> queue.settle(tx, List.of(dead)) == 1, tx -> {});
   }
 
   @JsonValue

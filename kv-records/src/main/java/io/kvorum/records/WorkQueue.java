@@ -355,8 +355,8 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * Returns the jobs that have used up their attempts, by id. They stay until retried or discarded;
-   * {@link KvListing#removeAll} discards them.
+   * Returns the jobs that have used up their attempts or were {@linkplain Job#giveUp given up}, by
+   * id. They stay until retried or discarded; {@link KvListing#removeAll} discards them.
    */
   public KvListing<DeadLetter<J>> deadLetters() {
     Codec<J> codec = opened().codec();
@@ -486,7 +486,7 @@ public final class WorkQueue<J extends Record> {
     }
   }
 
-  /** A job that has used up its attempts. Jackson can serialize it. */
+  /** A job that has used up its attempts, or was given up. Jackson can serialize it. */
   public static final class DeadLetter<J> {
     private final StoredDeadLetter letter;
     private final Codec<J> codec;

@@ -71,9 +71,10 @@ final class KvorumEndpoint {
       }
       ReplicatedKv kv = (node == null ? clients.getObject().kv() : node.kv()).withTimeout(PATIENCE);
       addLocks(status, kv);
-      problems.addAll(records.ofStore().apply(kv));
+      records.ofStore().apply(kv, problems).ifPresent(why -> status.put("incomplete", why));
     } catch (KvException e) {
       status.put("incomplete", String.valueOf(e.getMessage()));
+      problems.add("The store could not be examined: " + e.getMessage() + ".");
     }
     return status;
   }

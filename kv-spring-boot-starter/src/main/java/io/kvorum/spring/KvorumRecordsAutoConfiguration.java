@@ -9,6 +9,8 @@ import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.Schemas;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.observation.ObservationRegistry;
+import java.time.Instant;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -60,7 +62,14 @@ final class KvorumRecordsAutoConfiguration {
     return new RecordsStatus(
         beans::unopened,
         workers::problems,
-        kv -> new Findings(Schemas.of(kv)).find().stream().map(Findings.Finding::text).toList());
+        (kv, problems) -> {
+          Findings findings = new Findings(Schemas.of(kv));
+          Schemas.Search search = findings.search();
+          findings.find(search.found(), Instant.now()).forEach(each -> problems.add(each.text()));
+          return search.isComplete()
+              ? Optional.empty()
+              : Optional.of("some tables and queues were examined; " + Findings.UNSEARCHED);
+        });
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -4,7 +4,8 @@ package io.kvorum.spring;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 
@@ -14,15 +15,17 @@ import org.springframework.beans.factory.ObjectProvider;
  *
  * @param unopened the reason of each table and queue bean that is not open
  * @param ofWorkers the problems of this instance's workers
- * @param ofStore reads the problems of all tables and queues in a store
+ * @param ofStore adds the problems of the tables and queues in a store to a list, and returns why
+ *     there may be more
  */
 record RecordsStatus(
     Supplier<List<String>> unopened,
     Supplier<List<String>> ofWorkers,
-    Function<ReplicatedKv, List<String>> ofStore) {
+    BiFunction<ReplicatedKv, List<String>, Optional<String>> ofStore) {
 
   static RecordsStatus of(ObjectProvider<RecordsStatus> bean) {
-    return bean.getIfAvailable(() -> new RecordsStatus(List::of, List::of, kv -> List.of()));
+    return bean.getIfAvailable(
+        () -> new RecordsStatus(List::of, List::of, (kv, problems) -> Optional.empty()));
   }
 
   /** A service is ready when its store is, and its tables and queues are open. */

@@ -78,9 +78,9 @@ record JobViews(Connection connection, boolean allowsChanges) {
     Jobs jobs = open(query);
     if (query.required("state").equals(FAILING)) {
       JobCounts counts = jobs.counts();
-      boolean isComplete =
-          counts.failing().isExact() && counts.failing().value() == counts.worst().size();
-      return Answers.list(counts.worst(), isComplete, job -> describe(job, BRIEF));
+      List<JobEntry> worst = jobs.failing().limit(20).toList();
+      boolean isComplete = counts.failing().isExact() && counts.failing().value() == worst.size();
+      return Answers.list(worst, isComplete, job -> describe(job, BRIEF));
     }
     JobState state = JobState.valueOf(query.required("state").toUpperCase(Locale.ROOT));
     return Answers.page(

@@ -87,8 +87,11 @@ public final class StatusCommand implements Callable<Integer> {
       Diagnosis found = member.diagnose();
       status.putAll(found.facts());
       List<String> problems = new ArrayList<>(found.problems());
-      status.put("tables_and_queues", examineRecords(status, problems));
-      lines.put("problems", problems.isEmpty() ? "none" : String.valueOf(problems.size()));
+      String examined = examineRecords(status, problems);
+      status.put("tables_and_queues", examined);
+      String none =
+          examined.matches("\\d+ examined") ? "none" : "unknown: see the line tables_and_queues";
+      lines.put("problems", problems.isEmpty() ? none : String.valueOf(problems.size()));
       for (int i = 0; i < problems.size(); i++) {
         lines.put("problem." + (i + 1), problems.get(i));
       }
@@ -112,7 +115,7 @@ public final class StatusCommand implements Callable<Integer> {
           .forEach(finding -> problems.add(finding.text()));
       return search.found().size()
           + " examined"
-          + (search.isComplete() ? "" : "; the store has too many prefixes to search for more");
+          + (search.isComplete() ? "" : "; " + Findings.UNSEARCHED);
     } catch (KvException | InvalidArgumentException e) {
       return "not examined: " + e.getMessage();
     }

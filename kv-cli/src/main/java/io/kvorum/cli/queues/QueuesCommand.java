@@ -2,7 +2,6 @@
 package io.kvorum.cli.queues;
 
 import io.kvorum.api.KvException;
-import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.ListingCommand;
@@ -15,8 +14,12 @@ import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.tools.Jobs;
 import io.kvorum.records.internal.tools.Schemas;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -90,13 +93,21 @@ public final class QueuesCommand extends ListingCommand {
               description = "waiting, delayed, blocked, running or dead; default: all")
           @Nullable Set<JobState> states,
       @Option(
+              names = "--failing",
+              description = "only jobs that have failed and are not dead, the most failures first")
+          boolean failing,
+      @Option(
               names = "--limit",
               paramLabel = "N",
               description = "at most N jobs of each state; default: all")
           @Nullable Long limit) {
     if (limit != null && limit < 1) {
       throw new InvalidInputException("--limit is " + limit + "; it must be positive");
+    } else if (failing && states != null) {
+      throw new InvalidInputException(
+          "--failing and --state are mutually exclusive; give only one");
     }
+    long most = limit == null ? Long.MAX_VALUE : limit;
     return options.run(
         (cluster, queue, jobs) -> {
           // One snapshot, or a job that changes its state would be listed twice or not at all.
@@ -105,8 +116,13 @@ public final class QueuesCommand extends ListingCommand {
                   .with(ReadOptions.at(cluster.timestamp(queue.keys())))
                   .queue(queue.name());
           long printed = 0;
-          for (JobState state : states == null ? List.of(JobState.values()) : states) {
-            printed += print(options, snapshot, state, limit == null ? Long.MAX_VALUE : limit);
+          if (failing) {
+            printed = print(options, snapshot.failing().iterator(), "failing", most);
+          } else {
+            for (JobState state : states == null ? List.of(JobState.values()) : states) {
+              String kind = state.name().toLowerCase(Locale.ROOT);
+              printed += print(options, inState(snapshot, state), kind, most);
+            }
           }
           if (printed == 0) {
             options.terminal().say(queue + " has no such jobs");
@@ -115,14 +131,24 @@ public final class QueuesCommand extends ListingCommand {
         });
   }
 
-  private static long print(QueueOptions options, Jobs jobs, JobState state, long limit) {
+  private static Iterator<JobEntry> inState(Jobs jobs, JobState state) {
+    return Stream.iterate(
+            jobs.page(state, null, PAGE),
+            Objects::nonNull,
+            page -> page.next() == null ? null : jobs.page(state, page.next(), PAGE))
+        .flatMap(page -> page.items().stream())
+        .iterator();
+  }
+
+  private static long print(
+      QueueOptions options, Iterator<JobEntry> jobs, String kind, long limit) {
     Terminal terminal = options.terminal();
     long printed = 0;
-    for (String token = ""; token != null && printed < limit && terminal.isTaken(); ) {
-      KvPage<JobEntry> page = jobs.page(state, token, (int) Math.min(PAGE, limit - printed));
-      page.items().forEach(job -> Report.ofJob(job).print(terminal, options.json));
-      printed += page.items().size();
-      token = page.next();
+    for (; printed < limit && terminal.isTaken() && jobs.hasNext(); printed++) {
+      Report.ofJob(jobs.next()).print(terminal, options.json);
+    }
+    if (printed == limit && jobs.hasNext()) {
+      terminal.say("there are more " + kind + " jobs; raise --limit");
     }
     return printed;
   }

@@ -4,6 +4,7 @@ package io.kvorum.cli.queues;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.RunningMember;
@@ -18,17 +19,18 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Retries or discards dead letters. After an interruption, another run does the rest. */
+/** Retries or discards jobs. After an interruption, another run does the rest. */
 @Command(
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "Exit code: 0 done, 1 an id is not a dead letter or it failed, 2 invalid arguments."
+      "Exit code: 0 done, 1 a named job was not changed or it failed, 2 invalid arguments."
     })
 abstract class ResolveCommand implements Callable<Integer> {
 
@@ -39,7 +41,7 @@ abstract class ResolveCommand implements Callable<Integer> {
   @Parameters(
       index = "1..*",
       paramLabel = "ID",
-      description = "dead letters, as kv queues jobs prints them")
+      description = "jobs, as kv queues jobs prints them")
   private List<String> shownIds = List.of();
 
   @Option(names = "--all", description = "all dead letters")
@@ -54,7 +56,21 @@ abstract class ResolveCommand implements Callable<Integer> {
     this.result = result;
   }
 
-  abstract boolean resolve(Jobs jobs, Transaction tx, String id);
+  /** A job as it was when it was chosen: dead, or else failing. */
+  record Chosen(String id, boolean isDead) {}
+
+  /** Returns false if the job is no longer so. */
+  abstract boolean resolve(Jobs jobs, Transaction tx, Chosen job);
+
+  /** Whether it applies to failing jobs, too. */
+  boolean takesFailing() {
+    return false;
+  }
+
+  /** Whether it was asked for all of them. */
+  boolean isForFailing() {
+    return false;
+  }
 
   boolean isConfirmed(Jobs jobs) {
     return true;
@@ -62,68 +78,111 @@ abstract class ResolveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (all != shownIds.isEmpty()) {
-      throw new InvalidInputException("give either the ids of dead letters or --all");
+    if ((all || isForFailing()) != shownIds.isEmpty()) {
+      throw new InvalidInputException(
+          "give either the ids of jobs, or --all" + (takesFailing() ? " or --failing" : ""));
     }
     return options.run(this::run);
   }
 
+  private Chosen choose(Description queue, Jobs jobs, String id) {
+    String kinds = takesFailing() ? "dead letter or failing job " : "dead letter ";
+    return jobs.find(id)
+        .filter(job -> job.state() == JobState.DEAD || (takesFailing() && job.attempts() > 0))
+        .map(job -> new Chosen(id, job.state() == JobState.DEAD))
+        .orElseThrow(
+            () ->
+                new KvException(
+                    queue + " has no " + kinds + Shown.text(id) + "; nothing was changed"));
+  }
+
   private int run(RunningMember cluster, Description queue, Jobs jobs) {
     List<String> named = shownIds.stream().map(QueueOptions::id).distinct().toList();
-    for (String id : named) {
-      if (jobs.find(id).filter(job -> job.state() == JobState.DEAD).isEmpty()) {
-        throw new KvException(
-            queue + " has no dead letter " + Shown.text(id) + "; nothing was changed");
-      }
-    }
-    Iterator<String> ids = (all ? jobs.deadIds() : named.stream()).iterator();
-    if (ids.hasNext() && !isConfirmed(jobs)) {
+    List<Chosen> first =
+        isForFailing()
+            ? jobs.failingIds().map(id -> new Chosen(id, false)).toList()
+            : named.stream().map(id -> choose(queue, jobs, id)).toList();
+    Stream<Chosen> dead = all ? jobs.deadIds().map(id -> new Chosen(id, true)) : Stream.empty();
+    Iterator<Chosen> chosen = Stream.concat(first.stream(), dead).iterator();
+    if (chosen.hasNext() && !isConfirmed(jobs)) {
       options.terminal().print("Nothing was changed.");
       return 1;
     }
     CommandEvent event =
         CommandEvent.of(action)
             .with("prefix", requireNonNull(queue.keys().start()))
-            .with("jobs", all ? "all" : String.join(",", named));
+            .with("jobs", named.isEmpty() ? (all ? "all" : "failing") : String.join(",", named));
+    String noun =
+        first.stream().allMatch(Chosen::isDead) && !isForFailing() ? "dead letter" : "job";
     long resolved = 0;
+    long passed = 0;
     try (AuditedRun audit = new AuditedRun(cluster, event, cluster.timestamp(queue.keys()))) {
-      while (ids.hasNext()) {
-        List<String> batch = new ArrayList<>();
-        while (batch.size() < BATCH && ids.hasNext()) {
-          batch.add(ids.next());
+      while (chosen.hasNext()) {
+        List<Chosen> batch = new ArrayList<>();
+        while (batch.size() < BATCH && chosen.hasNext()) {
+          batch.add(chosen.next());
         }
-        resolved += cluster.kv().transact(tx -> resolveAll(jobs, tx, batch));
+        int changed = cluster.kv().transact(tx -> resolveAll(jobs, tx, batch));
+        resolved += changed;
+        passed += batch.size() - changed;
       }
       audit.done(resolved, lastCommitTs);
+    } catch (KvException e) {
+      String doubt = e instanceof OutcomeUnknownException ? ", and perhaps a few more" : "";
+      options.terminal().say("stopped early: " + summary(resolved, noun, passed) + doubt);
+      throw e;
     }
+    JsonObject json = new JsonObject().with("queue", queue.name()).with(result, resolved);
     options
         .terminal()
         .print(
             options.json
-                ? new JsonObject().with("queue", queue.name()).with(result, resolved).toString()
-                : result + " " + resolved + (resolved == 1 ? " dead letter" : " dead letters"));
+                ? json.with("passed_over", passed).toString()
+                : summary(resolved, noun, passed));
     return resolved < named.size() ? 1 : 0;
   }
 
-  private int resolveAll(Jobs jobs, Transaction tx, List<String> ids) {
+  private String summary(long resolved, String noun, long passed) {
+    return result
+        + " "
+        + Shown.count(resolved, noun)
+        + (passed == 0 ? "" : "; passed over " + passed + ", running or handled meanwhile");
+  }
+
+  private int resolveAll(Jobs jobs, Transaction tx, List<Chosen> batch) {
     tx.onCommit(commit -> lastCommitTs = Math.max(lastCommitTs, commit.timestamp()));
     int resolved = 0;
-    for (String id : ids) {
-      resolved += resolve(jobs, tx, id) ? 1 : 0;
+    for (Chosen job : batch) {
+      resolved += resolve(jobs, tx, job) ? 1 : 0;
     }
     return resolved;
   }
 
-  @Command(name = "retry", description = "Gives dead letters all their attempts again.")
+  @Command(
+      name = "retry",
+      description = "Gives dead letters all their attempts again, and runs failing jobs now.")
   static final class Retry extends ResolveCommand {
+
+    @Option(names = "--failing", description = "all jobs that have failed and are not dead")
+    private boolean failing;
 
     Retry() {
       super("retry-jobs", "retried");
     }
 
     @Override
-    boolean resolve(Jobs jobs, Transaction tx, String id) {
-      return jobs.retry(tx, id);
+    boolean takesFailing() {
+      return true;
+    }
+
+    @Override
+    boolean isForFailing() {
+      return failing;
+    }
+
+    @Override
+    boolean resolve(Jobs jobs, Transaction tx, Chosen job) {
+      return job.isDead() ? jobs.retry(tx, job.id()) : jobs.retryFailing(tx, job.id());
     }
   }
 
@@ -140,8 +199,8 @@ abstract class ResolveCommand implements Callable<Integer> {
     }
 
     @Override
-    boolean resolve(Jobs jobs, Transaction tx, String id) {
-      return jobs.discard(tx, id);
+    boolean resolve(Jobs jobs, Transaction tx, Chosen job) {
+      return jobs.discard(tx, job.id());
     }
 
     @Override

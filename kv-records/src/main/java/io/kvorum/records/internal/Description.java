@@ -31,7 +31,7 @@ public record Description(
 
   private static final Pattern TABLE_PATHS = Pattern.compile("schema$|(row|index|build|backfill)/");
   private static final Pattern QUEUE_PATHS =
-      Pattern.compile("schema$|(job|live|claim|tail|next|dead|details|recurring|count)/");
+      Pattern.compile("schema$|(job|live|claim|tail|next|dead|details|failing|recurring|count)/");
 
   /** Whether a running or interrupted command keeps the application out. */
   public enum Closure {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
@@ -211,14 +212,14 @@ final class CatalogTest {
             .mapToObj(i -> Mutation.put(bytes(List.of("sm/", "s:", "s").get(i % 3) + i), bytes("")))
             .toList());
 
-    Schemas.Search search = Schemas.of(kv).search(50);
+    Schemas.Search search = Schemas.of(kv).search(KeyRange.all(), any -> true, 100, 50);
 
     assertThat(search.isComplete()).isTrue();
     assertThat(search.found())
         .map(Description::toString)
         .doesNotHaveDuplicates()
         .containsSequence("table s-1", "table s", "table s0", "queue sq");
-    assertThat(Schemas.of(kv).search(2).isComplete()).isFalse();
+    assertThat(Schemas.of(kv).search(KeyRange.all(), any -> true, 100, 2).isComplete()).isFalse();
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.records.JobState;
@@ -25,6 +26,7 @@ import io.kvorum.testkit.ThrowawayGroup;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
@@ -137,12 +139,96 @@ class JobOriginsTest {
         .allMatch(Count::isExact)
         .map(Count::value)
         .containsExactly(3L, 1202L, 0L, 0L, 0L);
-    assertThat(counts.failing()).isEqualTo(new Count(2, false));
-    assertThat(counts.worst()).map(JobEntry::id).containsExactlyInAnyOrder("x", "y");
+    assertThat(counts.failing()).isEqualTo(new Count(2, true));
+    assertThat(jobs.failing()).map(JobEntry::id).containsExactlyInAnyOrder("x", "y");
 
     enqueue(1200, Duration.ZERO);
     assertThat(jobs.counts().of(JobState.WAITING))
         .isEqualTo(new Count(JobCounts.MAX_TICKETS, false));
+  }
+
+  private void fail(String... ids) throws Exception {
+    Stream.of(ids).forEach(id -> queue.enqueueIfAbsent(id, new Task("x")));
+    try (Workers unused = failingWorkers()) {
+      await(() -> Stream.of(ids).allMatch(id -> jobs.find(id).orElseThrow().attempts() == 1));
+    }
+  }
+
+  private List<KeyValue> index() {
+    return kv.scan(KeyRange.prefix(bytes("q/failing/")), 10);
+  }
+
+  @Test
+  void aFailingJobIsFoundBehindDelayedJobsAlsoIfAnOlderWorkerRanIt() throws Exception {
+    fail("old");
+    kv.deletePrefix(bytes("q/failing/"));
+    fail("new", "moved");
+    kv.put(bytes("q/failing/00000000finished"), new byte[0]);
+    queue.reschedule("moved", Duration.ofDays(400));
+    enqueue(JobCounts.MAX_TICKETS, Duration.ofMinutes(10));
+
+    assertThat(jobs.counts().failing()).isEqualTo(new Count(3, true));
+    assertThat(jobs.failingIds()).containsExactlyInAnyOrder("old", "new", "moved");
+
+    now.set(start.plusMillis(1));
+    enqueue(2 * JobCounts.MAX_TICKETS, Duration.ZERO);
+    assertThat(jobs.counts().failing()).isEqualTo(new Count(3, true));
+  }
+
+  @Test
+  void aSearchThatWasCutClaimsNoNumber() {
+    WorkQueue<Task> ordered = WorkQueue.builder("o", Task.class).orderedBy(Task::text).open(kv);
+    ordered.enqueue(new Task("key"), HOUR);
+    atomically(
+        kv,
+        tx -> {
+          for (int i = 0; i < 1200; i++) {
+            ordered.in(tx).enqueue(new Task("key"));
+            ordered.in(tx).enqueue(new Task("other" + i), HOUR);
+          }
+        });
+    assertThat(Schemas.of(kv).queue("o").counts().failing()).isEqualTo(new Count(0, false));
+  }
+
+  @Test
+  void aRetriedJobRunsBeforeYoungerOnesAndEachEndRemovesItsEntry() throws Exception {
+    now.set(start.minusSeconds(60));
+    fail("done", "cancelled", "dead");
+    assertThat(index()).hasSize(3);
+    now.set(start.minusSeconds(30));
+    String younger = queue.enqueue(new Task("1"));
+    String reminder = queue.enqueue(new Task("1"), HOUR);
+    now.set(start);
+
+    assertThat(kv.<Boolean>transact(tx -> jobs.retryFailing(tx, reminder))).isFalse();
+    queue.reschedule("dead", HOUR);
+    for (String id : List.of("done", "dead")) {
+      assertThat(kv.<Boolean>transact(tx -> jobs.retryFailing(tx, id))).isTrue();
+      assertThat(jobs.find(id).orElseThrow().attempts()).isOne();
+    }
+    assertThat(jobs.page(JobState.WAITING, null, 5).items())
+        .map(JobEntry::id)
+        .containsExactly("done", younger, "dead");
+    assertThat(jobs.isDamaged()).isFalse();
+
+    queue.cancel("cancelled");
+    try (Workers unused = queue.work(1, job -> assertThat(job.id()).isNotEqualTo("dead"))) {
+      await(() -> jobs.status().deadLetters() == 1 && jobs.status().depth() == 1);
+    }
+    assertThat(index()).isEmpty();
+  }
+
+  @Test
+  void aHandlerGivesAJobUpInItsFirstAttempt() throws Exception {
+    String id = queue.enqueue(new Task("1"));
+    try (Workers unused = queue.work(1, job -> job.giveUp("410 Gone" + "!".repeat(2000)))) {
+      await(() -> jobs.status().deadLetters() == 1);
+    }
+    JobEntry letter = jobs.find(id).orElseThrow();
+    assertThat(letter.attempts()).isOne();
+    assertThat(letter.error()).startsWith("410 Gone").hasSize(1000);
+    assertThat(jobs.isDamaged()).isFalse();
+    assertThat(queue.retry(id)).isTrue();
   }
 
   @Test

@@ -43,6 +43,11 @@ public final class ErrorText {
     return withoutUnpairedSurrogates(text.toString());
   }
 
+  /** The start of a reason that a handler gives. */
+  public static String of(String reason) {
+    return withoutUnpairedSurrogates(reason.substring(0, Math.min(reason.length(), MAX_CHARS)));
+  }
+
   /** The innermost frame outside the JDK, of the deepest cause that has one; null if none has. */
   public static @Nullable String frameOf(Throwable failure) {
     List<String> frames = new ArrayList<>();

@@ -221,6 +221,12 @@ public final class JobReader {
     return JobTicket.millisOf(path.substring(path.lastIndexOf('/') + 1));
   }
 
+  /** The id in a key that ends with a position. */
+  public String idAt(byte[] key) {
+    String path = queue.path(key);
+    return JobTicket.idOf(path.substring(path.lastIndexOf('/') + 1));
+  }
+
   public static String workerOf(String claimPath) {
     return claimPath.substring(CLAIM.length(), claimPath.lastIndexOf('/'));
   }
@@ -306,16 +312,18 @@ public final class JobReader {
 
   /** The entries below a path, read in pages as the stream is consumed. */
   public Stream<KeyValue> entries(String prefix) {
-    KeyRange range = queue.range(prefix);
-    int limit = LARGE.contains(prefix) ? QueueStore.BATCH : SCAN_KEYS;
-    return Stream.iterate(
-            scan(range, limit),
-            page -> !page.isEmpty(),
-            page ->
-                page.size() < limit
-                    ? List.of()
-                    : scan(range.intersection(after(page.get(limit - 1).key())), limit))
+    return pages(queue.range(prefix), LARGE.contains(prefix) ? QueueStore.BATCH : SCAN_KEYS)
         .flatMap(List::stream);
+  }
+
+  Stream<List<KeyValue>> pages(KeyRange range, int limit) {
+    return Stream.iterate(
+        scan(range, limit),
+        page -> !page.isEmpty(),
+        page ->
+            page.size() < limit
+                ? List.of()
+                : scan(range.intersection(after(page.get(limit - 1).key())), limit));
   }
 
   public List<KeyValue> scan(KeyRange range, int limit) {
@@ -337,6 +345,15 @@ public final class JobReader {
       return new Located(path, claim.ticket(), null, claim.time());
     }
     return new Located(path, JobTicket.parse(entry.value()), null, null);
+  }
+
+  /** The job of a ticket, if it has failed. Workers skip a damaged ticket; it shows in the age. */
+  public Stream<Located> ifFailing(KeyValue ticket) {
+    try {
+      return Stream.of(located(ticket)).filter(job -> job.ticket().failures() > 0);
+    } catch (NumberFormatException | IndexOutOfBoundsException damaged) {
+      return Stream.empty();
+    }
   }
 
   private static KeyRange after(byte[] key) {

@@ -70,6 +70,11 @@ public record JobTicket(
     return new JobTicket(id, nowMillis + delayMillis, delayMillis > 0, failures, true, orderingKey);
   }
 
+  /** Ready, at its own time unless that is still to come. */
+  JobTicket dueBy(long nowMillis) {
+    return new JobTicket(id, Math.min(dueMillis, nowMillis), false, failures, true, orderingKey);
+  }
+
   /** False for a plain job, whose details are therefore neither read nor deleted. */
   public boolean mayHaveDetails() {
     return isMarked || !JobIds.isPlain(id, dueMillis);

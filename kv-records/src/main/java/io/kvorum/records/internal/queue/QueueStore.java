@@ -33,6 +33,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,6 +73,7 @@ public final class QueueStore {
   public static final String NEXT = "next/";
   public static final String TAIL = "tail/";
   public static final String DEAD = "dead/";
+  static final String FAILING = "failing/";
   static final String COUNT = "count/";
 
   /** Releases before 0.7 add to the counters below this number, see {@link LegacyJobs}. */
@@ -120,6 +123,8 @@ public final class QueueStore {
   public enum Outcome {
     DONE,
     FAILED,
+    /** As failed, without further attempts. */
+    GIVEN_UP,
     /** The job goes back as it was: it has not run, or its workers have stopped. */
     RELEASED,
     /** The job goes back after a run that is not its failure. */
@@ -149,6 +154,7 @@ public final class QueueStore {
   public final KvMap<String, StoredDeadLetter> deadLetters;
 
   final LegacyJobs legacyJobs = new LegacyJobs(this);
+  public final FailingJobs failing = new FailingJobs(this);
   private final byte[] schemaKey;
 
   /** Keeps the jobs that a process enqueues within one millisecond in their order. */
@@ -281,12 +287,14 @@ public final class QueueStore {
     byte[] ticketKey = key(job.path());
     List<byte[]> keys = new ArrayList<>(List.of(ticketKey, payloadKey(ticket), detailsKey(ticket)));
     keys.addAll(keysOfSuccession(tx, ticket));
+    keys.addAll(failing.keys(ticket));
     allOrNothing(
         tx,
         keys,
         () -> {
           payloads.in(tx).remove(ticket.position());
           tx.delete(ticketKey);
+          failing.remove(tx, ticket);
           tx.delete(detailsKey(ticket));
           if (job.path().startsWith(NEXT)) {
             unlink(tx, job.path().substring(NEXT.length()), ticket);
@@ -310,12 +318,25 @@ public final class QueueStore {
 
   /** Gives a job that is neither claimed nor dead a new due time. */
   public boolean reschedule(Transaction tx, String jobId, long delayMillis) {
+    return retime(tx, jobId, any -> true, old -> old.rescheduled(nowMillis(), delayMillis));
+  }
+
+  /**
+   * Ends the pause of a job that has failed, and is neither claimed nor dead. The job gets its
+   * place back, before those that became due after it.
+   */
+  public boolean retryNow(Transaction tx, String jobId) {
+    return retime(tx, jobId, old -> old.failures() > 0, old -> old.dueBy(nowMillis()));
+  }
+
+  private boolean retime(
+      Transaction tx, String jobId, Predicate<JobTicket> applies, UnaryOperator<JobTicket> change) {
     JobReader.Located job = JobReader.of(this, tx).locate(JobIds.encode(jobId));
-    if (job == null || !job.isPending()) {
+    if (job == null || !job.isPending() || !applies.test(job.ticket())) {
       return false;
     }
     JobDetails details = JobDetails.parse(tx.get(detailsKey(job.ticket())));
-    move(tx, key(job.path()), job.ticket(), details, delayMillis);
+    move(tx, key(job.path()), job.ticket(), change.apply(job.ticket()), details);
     return true;
   }
 
@@ -325,25 +346,28 @@ public final class QueueStore {
     if (heldTicket(job.claim(), tx.get(key)) == null) {
       return false;
     }
-    move(tx, key, job.ticket(), job.details().postponed(), delayMillis);
+    JobTicket later = job.ticket().rescheduled(nowMillis(), delayMillis);
+    move(tx, key, job.ticket(), later, job.details().postponed());
     return true;
   }
 
   /* The payload moves too, because the age of the queue is read from its key. */
   private void move(
-      Transaction tx, byte[] from, JobTicket old, JobDetails details, long delayMillis) {
-    JobTicket moved = old.rescheduled(nowMillis(), delayMillis);
+      Transaction tx, byte[] from, JobTicket old, JobTicket moved, JobDetails details) {
     byte[] to = path(from).startsWith(NEXT) ? from : laneKey(moved);
     byte[] payload = orEmpty(tx.get(payloadKey(old)));
+    List<byte[]> keys = new ArrayList<>(failing.keys(old));
+    keys.addAll(List.of(from, to, payloadKey(old), payloadKey(moved), detailsKey(old)));
     allOrNothing(
         tx,
-        List.of(from, to, payloadKey(old), payloadKey(moved), detailsKey(old)),
+        keys,
         () -> {
           payloads.in(tx).remove(old.position());
           tx.delete(from);
           tx.put(payloadKey(moved), payload);
           tx.put(to, moved.bytes());
           putDetails(tx, to, moved, details);
+          failing.add(tx, moved, Math.max(0, moved.dueMillis() - nowMillis()));
         });
   }
 
@@ -470,7 +494,7 @@ public final class QueueStore {
         tx.delete(key);
         switch (settlement.outcome()) {
           case DONE -> done.add(ticket);
-          case FAILED, DEFERRED, INTERRUPTED -> unfinished.put(ticket, settlement);
+          case FAILED, GIVEN_UP, DEFERRED, INTERRUPTED -> unfinished.put(ticket, settlement);
           case RELEASED -> tx.put(laneKey(ticket), ticket.bytes());
         }
       }
@@ -479,6 +503,7 @@ public final class QueueStore {
     unfinished.forEach(
         (ticket, settlement) -> requeue(tx, ticket, detailsOf(ticket, found), settlement));
     done.forEach(ticket -> tx.delete(payloadKey(ticket)));
+    done.forEach(ticket -> failing.remove(tx, ticket));
     detailsKeys(done).forEach(tx::delete);
     count(tx, JOB, -done.size());
     admitSuccessors(tx, done);
@@ -490,11 +515,8 @@ public final class QueueStore {
     JobFailure failure = failure(ProcessName.parse(OwnProcess.processName()), settlement.frame());
     switch (settlement.outcome()) {
       case FAILED ->
-          fail(
-              tx,
-              ticket.failed(),
-              details.failed(settlement.error(), failure),
-              settings.maxAttempts());
+          fail(tx, ticket, details.failed(settlement.error(), failure), settings.maxAttempts());
+      case GIVEN_UP -> fail(tx, ticket, details.failed(settlement.error(), failure), 1);
       case DEFERRED ->
           putBack(
               tx,
@@ -539,7 +561,7 @@ public final class QueueStore {
       JobDetails details = detailsOf(lost, found);
       if ((tickets.size() == 1 && !last.isShared()) || details.isSuspect()) {
         // The job may not have started, so it gets one attempt more.
-        fail(tx, lost.failed(), details.lost(failure), settings.maxAttempts() + 1L);
+        fail(tx, lost, details.lost(failure), settings.maxAttempts() + 1L);
       } else {
         putBack(tx, lost, details.lost(failure).interrupted(), settings.backoffMillis(1));
       }
@@ -550,7 +572,9 @@ public final class QueueStore {
     return hasMore;
   }
 
-  private void fail(Transaction tx, JobTicket ticket, JobDetails details, long maxFailures) {
+  private void fail(Transaction tx, JobTicket claimed, JobDetails details, long maxFailures) {
+    failing.remove(tx, claimed);
+    JobTicket ticket = claimed.failed();
     if (ticket.failures() < maxFailures || !bury(tx, ticket, details.error(), details.failure())) {
       putBack(tx, ticket, details, settings.backoffMillis(ticket.failures()));
     }
@@ -562,6 +586,7 @@ public final class QueueStore {
         key(LATER + JobTicket.position(nowMillis() + pauseMillis, ticket.id())),
         ticket,
         details);
+    failing.add(tx, ticket, pauseMillis);
   }
 
   private void putAt(Transaction tx, byte[] key, JobTicket ticket, JobDetails details) {

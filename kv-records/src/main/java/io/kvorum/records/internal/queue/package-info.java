@@ -21,6 +21,8 @@
  * details/id           {"due": DUE_MILLIS, "path": where the ticket was put last,
  *                       "headers": {NAME: TEXT}, "error": TEXT, "losses": N, "deferrals": N,
  *                       "failure": failure, "interruptions": N}
+ * failing/RANKid       empty, and expires: a job that has failed and is not dead. RANK is its
+ *                      FAILURES in 8 hex digits, with all bits inverted. From release 0.11
  * recurring/NAME       {"schedule": schedule, "payload": JSON as TEXT, "orderingKey": TEXT | null}
  * live/recurring/NAME  NEXT_MILLIS " " LAST_MILLIS " " CLOCK_MILLIS: the next and the last
  *                      occurrence, and the writer's clock

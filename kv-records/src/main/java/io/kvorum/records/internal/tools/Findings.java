@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.text.CommandText;
-import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.JobFailure;
@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +21,9 @@ import java.util.stream.Stream;
  * reads the store, and fails as a read does. Thread-safe.
  */
 public final class Findings {
+
+  /** Why there may be more problems after a {@link #search} that is not complete. */
+  public static final String UNSEARCHED = "the store has too many prefixes to search for more";
 
   /** Bounds the cost in a store with very many keys that share no prefix. */
   private static final int MAX_SCANS = 300;
@@ -86,12 +90,17 @@ public final class Findings {
 
   /** Whether a job that is not dead has failed so often that the queue has a problem. */
   public static boolean keepsFailing(JobCounts counts) {
-    return counts.worst().stream().anyMatch(job -> job.attempts() >= FAILED_ATTEMPTS);
+    return counts.found().stream().anyMatch(job -> job.ticket().failures() >= FAILED_ATTEMPTS);
   }
 
   /** Searches for tables and queues with a bounded effort. */
   public Schemas.Search search() {
-    return schemas.search(MAX_SCANS);
+    return search(KeyRange.all(), any -> true, Integer.MAX_VALUE);
+  }
+
+  /** Likewise for the first few that are wanted. */
+  public Schemas.Search search(KeyRange keys, Predicate<Description> wanted, int limit) {
+    return schemas.search(keys, wanted, limit, MAX_SCANS);
   }
 
   private void addQueue(Description queue, List<Finding> found) {
@@ -114,7 +123,10 @@ public final class Findings {
               CommandText.about("queues jobs", queue.name(), "--limit", "20")));
     }
     if (status.depth() > 0) {
-      addFailing(queue, jobs.counts(), found);
+      jobs.failing()
+          .findFirst()
+          .filter(worst -> worst.attempts() >= FAILED_ATTEMPTS)
+          .ifPresent(worst -> found.add(failing(queue, worst)));
     }
     if (status.deadLetters() > 0) {
       found.add(
@@ -129,24 +141,16 @@ public final class Findings {
     }
   }
 
-  private static void addFailing(Description queue, JobCounts counts, List<Finding> found) {
-    if (!keepsFailing(counts)) {
-      return;
-    }
-    JobEntry worst = counts.worst().get(0);
+  private static Finding failing(Description queue, JobEntry worst) {
     JobFailure failure = worst.failure();
-    found.add(
-        finding(
-            Kind.FAILING_JOBS,
-            queue,
-            "has jobs that keep failing. One has failed %2$d times%3$s. See their errors %4$s.",
-            worst.attempts(),
-            failure == null ? "" : " since " + failure.since().truncatedTo(ChronoUnit.SECONDS),
-            CommandText.about(
-                "queues jobs",
-                queue.name(),
-                "--state",
-                worst.state() == JobState.WAITING ? "waiting" : "delayed")));
+    return finding(
+        Kind.FAILING_JOBS,
+        queue,
+        "has jobs that keep failing. One has failed %2$d times%3$s. See their errors %4$s. Once the cause is fixed, run them %5$s.",
+        worst.attempts(),
+        failure == null ? "" : " since " + failure.since().truncatedTo(ChronoUnit.SECONDS),
+        CommandText.about("queues jobs", queue.name(), "--failing"),
+        CommandText.about("queues retry", queue.name(), "--failing"));
   }
 
   /* The pattern's first argument is the subject's name. */

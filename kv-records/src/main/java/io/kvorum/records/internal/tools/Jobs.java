@@ -16,6 +16,7 @@ import io.kvorum.records.internal.RecurringJob;
 import io.kvorum.records.internal.queue.Heartbeat;
 import io.kvorum.records.internal.queue.JobIds;
 import io.kvorum.records.internal.queue.JobReader;
+import io.kvorum.records.internal.queue.JobReader.Located;
 import io.kvorum.records.internal.queue.JobTicket;
 import io.kvorum.records.internal.queue.QueueGauges;
 import io.kvorum.records.internal.queue.QueueSettings;
@@ -25,9 +26,11 @@ import io.kvorum.records.internal.schema.Schema;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -80,9 +83,36 @@ public final class Jobs {
 
   /** Reads a bounded number of tickets, however deep the queue is. */
   public JobCounts counts() {
+    return counts(snapshot());
+  }
+
+  private JobCounts counts(JobReader snapshot) {
     long now = queue.nowMillis();
+    return JobCounts.read(snapshot, queue.failing, gauges.read(snapshot), now);
+  }
+
+  /**
+   * The jobs that have failed and are not dead, in one snapshot. Those with the most failed
+   * attempts come first. Takes one read for each as the stream is consumed.
+   */
+  public Stream<JobEntry> failing() {
     JobReader snapshot = snapshot();
-    return JobCounts.read(snapshot, gauges.read(snapshot), now);
+    return findFailing(snapshot)
+        .map(job -> snapshot.describe(List.of(job), queue.nowMillis()).get(0));
+  }
+
+  /** The ids of the {@link #failing} jobs, without a read for each. */
+  public Stream<String> failingIds() {
+    return findFailing(snapshot()).map(job -> job.ticket().jobId());
+  }
+
+  private Stream<Located> findFailing(JobReader snapshot) {
+    JobCounts counts = counts(snapshot);
+    Set<String> seen = new HashSet<>();
+    return Stream.concat(
+            counts.found().stream(),
+            counts.failing().isExact() ? Stream.empty() : queue.failing.listed(snapshot))
+        .filter(job -> seen.add(job.ticket().id()));
   }
 
   /** One page of the jobs in a state, as in {@code WorkQueue.jobs}, but bounded in bytes. */
@@ -133,6 +163,11 @@ public final class Jobs {
   /** As {@code WorkQueue.retry}. Like {@link #discard}, it refuses a closed queue. */
   public boolean retry(Transaction tx, String id) {
     return open(tx).resolve(tx, id, true);
+  }
+
+  /** Makes a job due that has failed, and waits for its next attempt. It keeps its count. */
+  public boolean retryFailing(Transaction tx, String id) {
+    return open(tx).retryNow(tx, id);
   }
 
   public boolean discard(Transaction tx, String id) {

@@ -25,6 +25,8 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the tables and queues of a store. Thread-safe, and holds no resources. */
 public record Schemas(ReplicatedKv kv, ReadOptions options) {
@@ -40,7 +42,7 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
 
   /** All tables and queues, see {@link #search}. */
   public List<Description> list() {
-    return search(Integer.MAX_VALUE).found();
+    return search(KeyRange.all(), any -> true, Integer.MAX_VALUE, Integer.MAX_VALUE).found();
   }
 
   /** The same with other reads than linearizable ones, such as at an earlier timestamp. */
@@ -52,19 +54,27 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
    * Searches for tables and queues. A scan skips all keys that share their text up to the first
    * slash, so most stores need few scans. Many keys without a common prefix need one scan for every
    * few hundred.
+   *
+   * @param maxScans counts only the scans that meet no table or queue
    */
-  public Search search(int maxScans) {
+  public Search search(KeyRange keys, Predicate<Description> wanted, int maxFound, int maxScans) {
     List<Description> found = new ArrayList<>();
-    byte[] from = null;
+    byte[] from = keys.start();
     int limit = 1;
-    for (int scans = 0; scans < maxScans; scans++) {
-      List<KeyValue> page = scan(KeyRange.from(from), limit);
-      found.addAll(owners(page.stream().map(KeyValue::key).toList()));
+    for (int scans = 0; scans < maxScans; ) {
+      KeyRange rest = keys.intersection(KeyRange.from(from));
+      List<KeyValue> page = rest.isEmpty() ? List.of() : scan(rest, limit);
+      List<Description> owners = owners(page.stream().map(KeyValue::key).toList());
+      scans += owners.isEmpty() ? 1 : 0;
+      owners.stream().filter(wanted).forEach(found::add);
+      if (found.size() > maxFound) {
+        return new Search(found.subList(0, maxFound), found.get(maxFound).keys().start());
+      }
       boolean isFull = page.stream().mapToLong(Schemas::bytesOf).sum() >= SCAN_BYTES;
       from =
           page.size() < limit && !isFull ? null : siblings(page.get(page.size() - 1).key()).end();
       if (from == null) {
-        return new Search(found, true);
+        return new Search(found, null);
       }
       // Longer scans pay only while skipping does not, and while the values are short.
       boolean grows =
@@ -73,7 +83,7 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
                   || !Arrays.equals(siblings(page.get(limit / 2 - 1).key()).end(), from));
       limit = grows ? Math.min(2 * limit, MAX_SCAN_KEYS) : Math.max(1, limit / 2);
     }
-    return new Search(found, false);
+    return new Search(found, from);
   }
 
   /* Ends early at SCAN_BYTES. A client's cursor fetches a whole page, too much for one key. */
@@ -278,7 +288,13 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
    * The result of a search.
    *
    * @param found in the order of their keys
-   * @param isComplete false if the search has stopped at its limit
+   * @param next the key at which the search has stopped at a limit; null if it has not
    */
-  public record Search(List<Description> found, boolean isComplete) {}
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Search(List<Description> found, byte @Nullable [] next) {
+
+    public boolean isComplete() {
+      return next == null;
+    }
+  }
 }
