@@ -134,11 +134,11 @@ final class IncidentsTest {
     try (Lease lease = Lease.open(kv, PATIENCE)) {
       assertThat(lease.tryLock("import")).isNotNull();
       assertNamed(
-          "The lock \"import\" is held by \"client-\\w+\", since 20",
+          "The lock \"import\" is held by \".+, pid \\d+.*, since 20",
           2,
           () ->
               assertThatThrownBy(() -> lease.lock("import", Duration.ofSeconds(5)))
-                  .hasMessageContaining("held by \"client-"));
+                  .hasMessageContaining(", pid " + ProcessHandle.current().pid()));
     }
   }
 

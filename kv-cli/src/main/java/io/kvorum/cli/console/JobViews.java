@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ProcessName;
 import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
@@ -18,7 +19,6 @@ import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.JobFailure;
-import io.kvorum.records.internal.ProcessName;
 import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.JobCounts;
 import io.kvorum.records.internal.tools.Jobs;
@@ -157,7 +157,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
 
   /** A worker before 0.7 has only an id. */
   private static @Nullable String name(@Nullable ProcessName process, @Nullable String id) {
-    return text(process == null ? id : process.host() + ", pid " + process.pid(), BRIEF);
+    return text(process == null ? id : process.label(), BRIEF);
   }
 
   private Object describe(JobEntry job, int length) {

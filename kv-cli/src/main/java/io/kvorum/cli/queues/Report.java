@@ -52,17 +52,20 @@ record Report(List<String> lines, JsonObject fields) {
   }
 
   static Report ofWorker(Jobs.Worker worker) {
+    String process = worker.process() == null ? null : worker.process().label();
     String heartbeat = Objects.toString(worker.lastHeartbeat(), null);
     JsonObject fields =
         new JsonObject()
             .with("id", worker.id())
             .with("jobs", worker.jobs())
             .with("last_heartbeat", heartbeat)
-            .with("alive", worker.isAlive());
+            .with("alive", worker.isAlive())
+            .with("process", process);
     return new Report(
         List.of(
             "worker "
                 + worker.id()
+                + (process == null ? "" : " on " + process)
                 + ": jobs "
                 + worker.jobs()
                 + (worker.isAlive() ? "" : ", silent since " + heartbeat)),

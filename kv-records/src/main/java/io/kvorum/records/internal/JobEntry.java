@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
+import io.kvorum.api.internal.ProcessName;
 import io.kvorum.records.JobState;
 import java.time.Instant;
 import java.util.Map;

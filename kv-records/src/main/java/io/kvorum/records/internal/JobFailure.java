@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
+import io.kvorum.api.internal.ProcessName;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;

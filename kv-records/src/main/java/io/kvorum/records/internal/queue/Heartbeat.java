@@ -3,7 +3,7 @@ package io.kvorum.records.internal.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.records.internal.ProcessName;
+import io.kvorum.api.internal.ProcessName;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +40,7 @@ public record Heartbeat(
             + " "
             + nowMillis
             + " "
-            + OwnProcess.processName()
+            + ProcessName.own()
             + (isShared ? " " + SHARED : ""))
         .getBytes(UTF_8);
   }

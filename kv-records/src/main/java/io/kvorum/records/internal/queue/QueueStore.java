@@ -15,10 +15,10 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.ListingOwner;
+import io.kvorum.api.internal.ProcessName;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.JobFailure;
-import io.kvorum.records.internal.ProcessName;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Schema;
 import java.time.Instant;
@@ -512,7 +512,7 @@ public final class QueueStore {
 
   private void requeue(
       Transaction tx, JobTicket ticket, JobDetails details, Settlement settlement) {
-    JobFailure failure = failure(ProcessName.parse(OwnProcess.processName()), settlement.frame());
+    JobFailure failure = failure(ProcessName.own(), settlement.frame());
     switch (settlement.outcome()) {
       case FAILED ->
           fail(tx, ticket, details.failed(settlement.error(), failure), settings.maxAttempts());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation.kernel;
 
-import io.kvorum.records.internal.queue.OwnProcess;
+import io.kvorum.api.internal.OwnProcess;
 import io.kvorum.testkit.simulation.kernel.SimThread.Wait;
 import java.io.File;
 import java.io.IOException;

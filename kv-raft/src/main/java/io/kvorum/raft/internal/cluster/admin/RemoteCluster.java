@@ -6,6 +6,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.ProcessName;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.client.KvClient;
@@ -397,7 +398,13 @@ public final class RemoteCluster implements AutoCloseable {
         remote,
         missing ->
             new Router(
-                id, remote, store, scheduler, context.threads(), observation, new SkippedTime()));
+                ProcessName.own().label() + " (" + id + ")",
+                remote,
+                store,
+                scheduler,
+                context.threads(),
+                observation,
+                new SkippedTime()));
   }
 
   private synchronized RemoteGroup first() {

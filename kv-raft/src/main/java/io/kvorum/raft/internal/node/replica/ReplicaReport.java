@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.internal.KvorumJars;
+import io.kvorum.api.internal.ProcessName;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.group.health.Health;
@@ -57,6 +58,7 @@ record ReplicaReport(
     lines.put("failure", state.lifecycle().failure().map(String::valueOf).orElse("none"));
     lines.put("disk_free_bytes", String.valueOf(context.reserve().freeBytes()));
     lines.put("version", VERSION);
+    lines.put("process", ProcessName.own().label());
     return lines;
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.records.internal.queue;
+package io.kvorum.api.internal;
 
-import io.kvorum.records.internal.ProcessName;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
