@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * other.installCheckpoint(dir);
  * boolean same = other.appliedPosition().equals(held); // true
  * }</pre>
+ *
+ * @hidden
  */
 public interface CheckpointableStore extends MvccStore, StoreReader {
 

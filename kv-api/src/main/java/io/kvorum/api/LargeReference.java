@@ -9,6 +9,7 @@ package io.kvorum.api;
  *
  * @param length of the value, in bytes, 1 or more
  * @param id names the value for the state machine, 0 or more
+ * @hidden
  */
 public record LargeReference(long length, long id) {
 

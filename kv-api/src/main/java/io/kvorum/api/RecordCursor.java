@@ -14,6 +14,8 @@ package io.kvorum.api;
  *   }
  * }
  * }</pre>
+ *
+ * @hidden
  */
 public interface RecordCursor extends AutoCloseable {
 

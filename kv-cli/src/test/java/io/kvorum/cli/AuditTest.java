@@ -62,7 +62,7 @@ final class AuditTest {
           KvNode.builder()
               .dataDir(folder.resolve("n9"))
               .peer("n9", address)
-              .join(cluster.address(leader))
+              .seeds(cluster.address(leader))
               .start()) {
         await().atMost(PATIENCE).until(() -> !audit.of("add-member").isEmpty());
       }

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.store.DurableFiles;
@@ -44,7 +45,7 @@ final class ClosedDirectoriesTest {
       open.add(withMode(name, "rwxr-xr-x"));
     }
     try (KvNode node = KvNode.open(open.get(0));
-        ContinuousBackup kept = node.keepBackups(open.get(1), Duration.ofDays(1))) {
+        ContinuousBackup kept = Archivers.ofFirstGroup(node, open.get(1), Duration.ofDays(1))) {
       await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> kept.reached().index() >= 0 && node.featureLevel() >= 3);

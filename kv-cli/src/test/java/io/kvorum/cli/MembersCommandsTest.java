@@ -55,7 +55,7 @@ final class MembersCommandsTest {
   void a_replica_replaces_another_one() {
     String first = addresses.get(0);
     try (KvNode n1 = described("n1", 0).start();
-        KvNode n2 = described("n2", 1).join(first).start()) {
+        KvNode n2 = described("n2", 1).seeds(first).start()) {
       assertThat(Run.of("add", "n2", addresses.get(1), "--at", first).err()).isEmpty();
       await()
           .untilAsserted(
@@ -69,7 +69,7 @@ final class MembersCommandsTest {
                         "n2  " + addresses.get(1) + "  voter    follows");
               });
 
-      try (KvNode n3 = described("n3", 2).join(first).start()) {
+      try (KvNode n3 = described("n3", 2).seeds(first).start()) {
         Run replaced = Run.of("replace", "n2", "n3", addresses.get(2), "--at", addresses.get(1));
         assertThat(replaced.err()).isEmpty();
         assertThat(replaced.code()).isEqualTo(DONE);
@@ -106,7 +106,7 @@ final class MembersCommandsTest {
   void a_replica_that_began_alone_and_was_joined_does_not_write_alone() {
     String first = addresses.get(0);
     try (KvNode n1 = described("n1", 0).start();
-        KvNode n2 = described("n2", 1).join(first).start()) {
+        KvNode n2 = described("n2", 1).seeds(first).start()) {
       assertThat(Run.of("add", n2.id(), addresses.get(1), "--at", first).err()).isEmpty();
       assertThat(n1.members()).containsOnlyKeys("n1", "n2");
     }

@@ -9,6 +9,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Routes;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
@@ -70,7 +71,7 @@ final class RecoverTest {
         .containsSubsequence("new cluster name, kvorum-2. Start n2 first", "Without replicas(...)")
         .contains("cluster(\"kvorum-2\"), without group(...)")
         .contains("Then start n9 on an empty directory")
-        .contains("join(\"" + address + "\")");
+        .contains("seeds(\"" + address + "\")");
     assertThat(done.code()).isZero();
     try (KvNode n2 =
         KvNode.builder()
@@ -97,7 +98,7 @@ final class RecoverTest {
           .until(() -> cluster.running().stream().allMatch(node -> node.featureLevel() >= 3));
       cluster.stop("n2");
       KvNode keeper = cluster.node("n1");
-      try (ContinuousBackup kept = keeper.keepBackups(backups, Duration.ofDays(1))) {
+      try (ContinuousBackup kept = Archivers.ofFirstGroup(keeper, backups, Duration.ofDays(1))) {
         await().atMost(Duration.ofMinutes(1)).until(() -> kept.reached().index() >= 0);
         Commit last = keeper.kv().put(KEY, KEY);
         await().atMost(Duration.ofMinutes(1)).until(() -> !last.position().isAfter(kept.reached()));

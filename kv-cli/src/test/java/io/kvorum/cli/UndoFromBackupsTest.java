@@ -16,6 +16,7 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
@@ -51,7 +52,7 @@ final class UndoFromBackupsTest {
     Path backups = folder.resolve("backups");
     Path temp = Files.createDirectory(folder.resolve("temp"));
     try (KvNode node = start(builder().retention(Duration.ofSeconds(1)), 4);
-        ContinuousBackup kept = node.keepBackups(backups, Duration.ofDays(1))) {
+        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
       ReplicatedKv kv = node.kv();
       await().atMost(PATIENCE).until(() -> kept.reached().index() >= 0);
       kv.put(bytes("m/ttl"), bytes("t"), Duration.ofHours(1));

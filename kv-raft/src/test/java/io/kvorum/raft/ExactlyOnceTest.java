@@ -55,7 +55,7 @@ class ExactlyOnceTest {
   }
 
   private KvNode start(Duration sessions) {
-    KvNode node = new NodeBuilder().route(route).dataDir(dir).sessionTimeToLive(sessions).start();
+    KvNode node = new NodeBuilder().route(route).dataDir(dir).outcomeTimeToLive(sessions).start();
     // The group raises its level by itself: that entry is not to meet a fault.
     Awaitility.await().until(() -> node.featureLevel() == FeatureLevel.NEWEST);
     return node;

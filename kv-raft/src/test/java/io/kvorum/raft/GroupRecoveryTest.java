@@ -17,7 +17,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.services.ReplicaAdmin;
@@ -143,7 +143,8 @@ class GroupRecoveryTest {
   @Test
   void aBackupOnAnotherNodeFollowsARestoredGroup() throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(folder)) {
-      KvGroups groups = nodes.start(1, 3).groups();
+      KvNode n1 = nodes.start(1, 3);
+      KvGroups groups = n1.groups();
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3);
       String unusedLeader = n2.groups().add("b", "n2=" + nodes.address(2)).awaitLeader(PATIENCE);
@@ -157,8 +158,8 @@ class GroupRecoveryTest {
       for (int i = 0; i < 40; i++) {
         kv.put(IN_B, bytes("lost"));
       }
-      try (GroupsBackup kept = groups.keepBackups(newer, Duration.ofDays(1))) {
-        await().atMost(PATIENCE).until(() -> kept.reached().isPresent());
+      try (BackupKeeper kept = (BackupKeeper) n1.keepClusterBackups(newer, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(kept::hasBegun);
         n2.close();
 
         n3.groups().restore("b", older);

@@ -34,7 +34,7 @@ class JoiningTest {
               .dataDir(folder.resolve("joined"))
               .peer("joined", "127.0.0.1:" + ReservedPort.next())
               .requestTimeout(Duration.ofSeconds(16))
-              .join("127.0.0.1:" + silent.getLocalPort() + "," + address)
+              .seeds("127.0.0.1:" + silent.getLocalPort() + "," + address)
               .start()) {
         assertThat(joined.failure()).isEmpty();
       }
@@ -50,7 +50,7 @@ class JoiningTest {
           KvNode.builder()
               .dataDir(folder)
               .peer("joined", "127.0.0.1:" + ReservedPort.next())
-              .join(deaf + "," + closed);
+              .seeds(deaf + "," + closed);
       assertThat(
               ShortTimeout.failure(
                   timeout -> joins.requestTimeout(timeout).start(),

@@ -30,9 +30,9 @@ class OvertakenJoinTest {
           nodes.start(
               nodes
                   .described(3)
-                  .join(nodes.address(1))
+                  .seeds(nodes.address(1))
                   .electionTimeout(Duration.ofSeconds(4), Duration.ofSeconds(8)));
-      KvNode quick = nodes.start(nodes.described(2).join(nodes.address(1)));
+      KvNode quick = nodes.start(nodes.described(2).seeds(nodes.address(1)));
 
       await().atMost(PATIENCE).until(() -> quick.ready().isYes() && slow.ready().isYes());
 
@@ -50,7 +50,7 @@ class OvertakenJoinTest {
           nodes.start(
               nodes
                   .described(3)
-                  .join(nodes.address(1))
+                  .seeds(nodes.address(1))
                   .electionTimeout(Duration.ofSeconds(30), Duration.ofSeconds(60)))) {
         await()
             .atMost(PATIENCE)
@@ -62,7 +62,7 @@ class OvertakenJoinTest {
                   assertThat(n1.members()).containsKey(dying.id());
                 });
       }
-      KvNode next = nodes.start(nodes.described(2).join(nodes.address(1)));
+      KvNode next = nodes.start(nodes.described(2).seeds(nodes.address(1)));
 
       await()
           .atMost(PATIENCE.multipliedBy(3))

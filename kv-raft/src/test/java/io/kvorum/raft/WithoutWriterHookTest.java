@@ -47,7 +47,7 @@ final class WithoutWriterHookTest {
               },
               task -> new Thread(task).start());
       for (int number : List.of(2, 3)) {
-        KvNode joined = nodes.start(nodes.described(number).join(nodes.address(1)));
+        KvNode joined = nodes.start(nodes.described(number).seeds(nodes.address(1)));
         await().atMost(PATIENCE).until(() -> joined.ready().isYes());
       }
       n1.removeMember("n3", PATIENCE);

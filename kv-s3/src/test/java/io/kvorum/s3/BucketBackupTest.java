@@ -22,6 +22,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
@@ -179,7 +180,7 @@ class BucketBackupTest {
       Backup second;
       try (KvNode node = open(dir.resolve("node"))) {
         first = node.kv().put(KEY, bytes("first"));
-        ContinuousBackup backup = node.keepBackups(folder, DAY);
+        ContinuousBackup backup = Archivers.ofFirstGroup(node, folder, DAY);
         Commit unused = kept(backup, first);
         first = BackupFolder.list(folder).get(0).last();
         unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
@@ -187,7 +188,7 @@ class BucketBackupTest {
         backup.close();
         unused = node.kv().put(KEY, bytes("later"));
         second = node.backup(folder);
-        backup = node.keepBackups(folder, DAY);
+        backup = Archivers.ofFirstGroup(node, folder, DAY);
         last = kept(backup, node.kv().put(KEY, bytes("last")));
         LogPosition at = second.last().position();
         assertThat(server().keys("moments/log/"))
@@ -322,7 +323,7 @@ class BucketBackupTest {
         S3Folder next = ofNew.open(server().folder(prefix));
         KvNode node = open(dir)) {
       Commit one = node.kv().put(KEY, bytes("one"));
-      ContinuousBackup stalled = node.keepBackups(old.path(), DAY);
+      ContinuousBackup stalled = Archivers.ofFirstGroup(node, old.path(), DAY);
       Commit unused = kept(stalled, one);
       Commit first = BackupFolder.list(old.path()).get(0).last();
       Requests.Delay delay = ofOld.delayNextWrite(key -> key.contains(delayed));
@@ -331,7 +332,7 @@ class BucketBackupTest {
 
       unused = node.kv().put(KEY, bytes("three"));
       ofNew.isLater = true;
-      ContinuousBackup successor = node.keepBackups(next.path(), DAY);
+      ContinuousBackup successor = Archivers.ofFirstGroup(node, next.path(), DAY);
       Commit last = kept(successor, node.kv().put(KEY, bytes("four")));
       ofOld.isCut = true; // or its later writes would mend what this one has harmed
       delay.end().complete(null);
@@ -558,7 +559,7 @@ class BucketBackupTest {
                 .keys(S3Server.ACCESS_KEY, S3Server.SECRET_KEY)
                 .open();
         KvNode node = open(dir)) {
-      ContinuousBackup waiting = node.keepBackups(hanging.path(), DAY);
+      ContinuousBackup waiting = Archivers.ofFirstGroup(node, hanging.path(), DAY);
       try (Socket unanswered = silent.accept()) {
         Duration before = node.backupAge().orElseThrow();
         Commit unused = node.kv().put(KEY, bytes("goes on"));
@@ -567,7 +568,7 @@ class BucketBackupTest {
         silent.close();
       }
       until(() -> waiting.problem().isPresent());
-      ContinuousBackup refused = node.keepBackups(missing.path(), DAY);
+      ContinuousBackup refused = Archivers.ofFirstGroup(node, missing.path(), DAY);
       until(() -> refused.problem().isPresent());
       assertThat(refused.problem().orElseThrow()).hasMessageContaining("no such bucket");
     }

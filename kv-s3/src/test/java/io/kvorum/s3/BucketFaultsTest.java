@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.Commit;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
@@ -98,7 +99,7 @@ class BucketFaultsTest {
     switch (task) {
       case BACKUP -> node.backup(folder);
       case KEEP -> {
-        try (ContinuousBackup backup = node.keepBackups(folder, DAY.multipliedBy(9))) {
+        try (ContinuousBackup backup = Archivers.ofFirstGroup(node, folder, DAY.multipliedBy(9))) {
           until(() -> backup.reached().index() >= 0 || backup.problem().isPresent());
           if (backup.problem().isPresent()) {
             throw backup.problem().orElseThrow();

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.cluster.restore.Restore;
@@ -55,7 +56,7 @@ final class Nodes {
   /** Returns once all that the node has applied is kept. */
   static ContinuousBackup keep(KvNode node, Path folder) {
     long applied = node.appliedPosition().index();
-    ContinuousBackup backup = node.keepBackups(folder, DAY);
+    ContinuousBackup backup = Archivers.ofFirstGroup(node, folder, DAY);
     until(() -> backup.reached().index() >= applied);
     return backup;
   }

@@ -17,6 +17,8 @@ import java.util.Objects;
  *   generated.check(found);
  * }
  * }</pre>
+ *
+ * @hidden
  */
 public record GeneratedValue(long seed, long length) {
 

@@ -290,15 +290,12 @@ public final class RecoverCommand implements Callable<Integer> {
             out.printf(
                 Locale.ROOT,
                 "Then start %s on an empty directory with peer(\"%s\", \"%s\"), cluster(\"%s\") and"
-                    + " join(\"%s\").%n",
+                    + " seeds(\"%s\").%n",
                 id,
                 id,
                 where,
                 name,
                 address));
-    out.println(
-        "With seeds(...) on all replicas in place of join(...), a lost disk can never found a second"
-            + " group.");
     out.flush();
   }
 

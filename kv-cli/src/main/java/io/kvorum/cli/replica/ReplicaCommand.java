@@ -54,6 +54,6 @@ public final class ReplicaCommand implements Callable<Integer> {
   private KvNode start() {
     LogFile.open(log);
     KvNode.Builder builder = KvNode.builder().dataDir(dir).peer(id, address).fsmSyncMode(syncMode);
-    return (join == null ? builder.group(String.valueOf(group)) : builder.join(join)).start();
+    return (join == null ? builder.group(String.valueOf(group)) : builder.seeds(join)).start();
   }
 }

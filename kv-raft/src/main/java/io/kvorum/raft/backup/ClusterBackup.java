@@ -13,8 +13,6 @@ import java.util.Optional;
  */
 public abstract class ClusterBackup implements AutoCloseable {
 
-  // The constructor is released, so subclasses may exist. A new method must have a body.
-
   /**
    * Only Kvorum extends this class.
    *

@@ -24,16 +24,14 @@ final class KeptBackups implements Client {
 
   private final ProcessCluster cluster;
   private final Nodes nodes;
-  private final String sharded;
   private String keeper = ""; // guarded by this
 
   /* Commits that were seen to be in the folder, and are too young to be pruned. Operator's thread. */
   private final List<Long> marks = new ArrayList<>();
 
-  KeptBackups(ProcessCluster cluster, boolean sharded) {
+  KeptBackups(ProcessCluster cluster) {
     this.cluster = cluster;
     this.nodes = new Nodes(cluster);
-    this.sharded = Boolean.toString(sharded);
   }
 
   Path folder() {
@@ -42,7 +40,7 @@ final class KeptBackups implements Client {
 
   @Override
   public boolean call() {
-    String unused = new Replicas(cluster, this::keeper, Nodes.BRIEF).ask("KEEP", sharded);
+    String unused = new Replicas(cluster, this::keeper, Nodes.BRIEF).ask("KEEP", "");
     return false;
   }
 
@@ -51,7 +49,7 @@ final class KeptBackups implements Client {
    */
   void catchUp() throws InterruptedException {
     String id = keeper();
-    nodes.insist(id, "KEEP", sharded);
+    nodes.insist(id, "KEEP");
     Patience.repeat(
         id + " writes",
         () ->
@@ -60,7 +58,7 @@ final class KeptBackups implements Client {
     nodes.awaitWrites(List.of(id));
     nodes.insist(id, "END-KEEPING");
     // Stopping the backup does not confirm that the folder is complete. Starting it does.
-    nodes.insist(id, "KEEP", sharded);
+    nodes.insist(id, "KEEP");
     nodes.insist(id, "END-KEEPING");
   }
 

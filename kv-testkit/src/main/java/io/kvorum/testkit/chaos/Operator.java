@@ -58,7 +58,7 @@ final class Operator {
     this.pods = new Pods(cluster, hosts);
     this.certificates =
         new Certificates(cluster.directory(ChaosReplica.TLS), hosts.addresses().keySet());
-    this.backups = new KeptBackups(cluster, setup.isSharded());
+    this.backups = new KeptBackups(cluster);
     this.transport = setup.hasTls() ? List.of(ChaosReplica.TLS) : List.of();
   }
 

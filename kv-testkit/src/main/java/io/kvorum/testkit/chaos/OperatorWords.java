@@ -8,14 +8,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.testkit.process.ReplicaConversation.Question;
 import java.nio.file.Path;
@@ -49,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   JOIN-GROUPS
  *   LEAVE-GROUPS id             removes that node from the additional groups
  *   MOVE-KEYS start end         to the group that does not hold the first of them
- *   KEEP sharded                keeps backups; an error until the first one is written
+ *   KEEP                        keeps backups; an error until the first one is written
  *   END-KEEPING
  *   CREATE-GROUP name
  *   DRAIN id
@@ -82,8 +80,7 @@ final class OperatorWords {
   private final boolean isPlaced;
 
   // guarded by this
-  private @Nullable ContinuousBackup keptGroup;
-  private @Nullable GroupsBackup keptGroups;
+  private @Nullable BackupKeeper keeper;
 
   /**
    * @param isPlaced whether the cluster places its replicas itself, and so removes some
@@ -129,7 +126,7 @@ final class OperatorWords {
             (node, words) ->
                 groups(node).forEach(group -> group.removeMember(words[1], timeout(words)))));
     all.put("MOVE-KEYS", order(OperatorWords::moveKeys));
-    all.put("KEEP", order(this::keep));
+    all.put("KEEP", order((node, words) -> keep(node)));
     all.put("END-KEEPING", order((node, words) -> endKeeping()));
     return all;
   }
@@ -214,36 +211,23 @@ final class OperatorWords {
     node.groups().move(KeyRange.of(start, bytes(words[2])), other, timeout(words));
   }
 
-  @SuppressWarnings("deprecation") // deprecated calls are tested too
-  private synchronized void keep(KvNode node, String[] words) {
-    if (Boolean.parseBoolean(words[1])) {
-      if (keptGroups == null) {
-        keptGroups = node.groups().keepBackups(backups, BACKUP_INTERVAL);
-      }
-      checkKept(keptGroups.reached().isPresent(), keptGroups.problem());
-    } else {
-      if (keptGroup == null) {
-        keptGroup = node.keepBackups(backups, BACKUP_INTERVAL);
-      }
-      checkKept(keptGroup.reached().isAfter(LogPosition.NONE), keptGroup.problem());
+  private synchronized void keep(KvNode node) {
+    if (keeper == null) {
+      keeper = (BackupKeeper) node.keepClusterBackups(backups, BACKUP_INTERVAL);
     }
-  }
-
-  private static void checkKept(boolean hasBegun, Optional<KvException> problem) {
-    if (!hasBegun || problem.isPresent()) {
+    Optional<KvException> problem = keeper.problem();
+    if (!keeper.hasBegun() || problem.isPresent()) {
       throw new UnavailableException(
           problem
               .map(KvException::toString)
-              .orElse("the continuous backup has not stored" + " anything yet"),
+              .orElse("the continuous backup has not stored anything yet"),
           null);
     }
   }
 
   private synchronized void endKeeping() {
-    try (ContinuousBackup one = keptGroup;
-        GroupsBackup all = keptGroups) {
-      keptGroup = null;
-      keptGroups = null;
+    try (BackupKeeper ending = keeper) {
+      keeper = null;
     }
   }
 

@@ -63,7 +63,7 @@ class BackupTest {
       assertThat(n1.kv().get(KEY)).isEqualTo("99".getBytes(UTF_8));
       Commit written = n1.kv().put("new".getBytes(UTF_8), KEY);
       assertThat(written.position().index()).isGreaterThan(backup.last().position().index());
-      try (KvNode n2 = described("n2", ports.get(1)).join("127.0.0.1:" + ports.get(0)).start()) {
+      try (KvNode n2 = described("n2", ports.get(1)).seeds("127.0.0.1:" + ports.get(0)).start()) {
         n2.awaitApplied(written.position().index(), Duration.ofSeconds(60));
         assertThat(n2.store().scanAt(KeyRange.all(), 10, n2.store().lastCommitTs()))
             .isEqualTo(n1.kv().scan(KeyRange.all(), 10))

@@ -10,6 +10,7 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
@@ -123,7 +124,7 @@ class EarlierBackupTest {
       unused = node.kv().put(NUMBER, "0".getBytes(UTF_8));
       moments.add(String.valueOf(unused.timestamp()));
       Path backups = made.resolve("backups");
-      try (ContinuousBackup kept = node.keepBackups(backups, Duration.ofDays(1))) {
+      try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
         await().until(() -> kept.reached().index() > 0);
         for (int i = 1; i < WRITES; i++) {
           Commit commit = node.kv().put(NUMBER, String.valueOf(i).getBytes(UTF_8));

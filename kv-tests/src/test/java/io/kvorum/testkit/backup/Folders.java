@@ -10,6 +10,7 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.cluster.restore.Restore;
@@ -47,7 +48,7 @@ final class Folders {
 
   /** Keeps backups, and waits for the first one. */
   static ContinuousBackup keep(KvNode node, Path backups) {
-    ContinuousBackup kept = node.keepBackups(backups, SELDOM);
+    ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM);
     await().atMost(PATIENCE).until(() -> kept.reached().index() >= 0);
     return kept;
   }
@@ -71,7 +72,7 @@ final class Folders {
     assertThatThrownBy(() -> node.backup(backups))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining(reason);
-    try (ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+    try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       await().atMost(PATIENCE).until(() -> kept.problem().isPresent());
       assertThat(kept.problem().orElseThrow()).hasMessageContaining(reason);
     }

@@ -20,7 +20,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
@@ -176,8 +176,9 @@ class GroupsBackupTest {
   void momentsAreKeptAndOthersJoinWhatWasRestored() throws Exception {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
-      try (GroupsBackup kept = node.groups().keepBackups(backups, Duration.ofDays(1))) {
-        await().atMost(PATIENCE).until(() -> kept.reached().isPresent());
+      try (BackupKeeper kept =
+          (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(kept::hasBegun);
         assertThat(kept.problem()).isEmpty();
       }
     }
@@ -193,7 +194,7 @@ class GroupsBackupTest {
             KvNode.builder()
                 .dataDir(folder.resolve("n2"))
                 .peer("n2", "127.0.0.1:" + ports.get(1))
-                .join(address)
+                .seeds(address)
                 .cluster("restored")
                 .start()) {
       joined.awaitLeader(PATIENCE);
@@ -338,19 +339,17 @@ class GroupsBackupTest {
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("backups of one group");
       Path data = cluster.directory("n1");
-      assertThatThrownBy(() -> node.groups().keepBackups(data, Duration.ofDays(1)))
+      assertThatThrownBy(() -> node.keepClusterBackups(data, Duration.ofDays(1)))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("data directory");
       assertThat(data.resolve("first")).doesNotExist();
-      try (GroupsBackup kept = node.groups().keepBackups(backups, Duration.ofDays(1))) {
-        await().atMost(PATIENCE).until(() -> kept.reached().isPresent());
+      try (BackupKeeper kept =
+          (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(kept::hasBegun);
         assertThatThrownBy(() -> node.groups().backup(backups))
             .isInstanceOf(StoreLockedException.class);
       }
       assertThatThrownBy(() -> node.backup(backups))
-          .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("all groups");
-      assertThatThrownBy(() -> node.keepBackups(backups, Duration.ofDays(1)))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("all groups");
     }
@@ -361,8 +360,8 @@ class GroupsBackupTest {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
       String unused = node.groups().add("apart", cluster.group()).awaitLeader(PATIENCE);
-      GroupsBackup kept = node.groups().keepBackups(backups, Duration.ofDays(1));
-      await().atMost(Folders.PATIENCE).until(() -> kept.reached().isPresent());
+      BackupKeeper kept = (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1));
+      await().atMost(Folders.PATIENCE).until(kept::hasBegun);
       node.groups().sharded().put(account(1), bytes(String.valueOf(EACH)));
       node.groups().get("b").backup(backups.resolve("groups/b"));
       node.kv().put(bytes("backups"), bytes("last"));
@@ -402,8 +401,9 @@ class GroupsBackupTest {
       }
       kv.putStream(bytes("~copied"), new ByteArrayInputStream(large));
 
-      try (GroupsBackup kept = node.groups().keepBackups(backups, Duration.ofDays(1))) {
-        await().atMost(PATIENCE).until(() -> kept.reached().isPresent());
+      try (BackupKeeper kept =
+          (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(kept::hasBegun);
         large[0]++;
         kv.putStream(bytes("~logged"), new ByteArrayInputStream(large));
       }

@@ -15,6 +15,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Update;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
@@ -70,7 +71,7 @@ class PointInTimeTest {
   void everyMomentComesBackAsItWas() throws IOException {
     Path data = folder.resolve("data");
     try (KvNode node = KvNode.open(data);
-        ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 60);
       awaitKept(node, kept);
@@ -78,7 +79,7 @@ class PointInTimeTest {
       write(node.kv(), 60);
     }
     try (KvNode node = KvNode.open(data); // and across a restart
-        ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 60);
       awaitKept(node, kept);
@@ -102,7 +103,7 @@ class PointInTimeTest {
         random.nextBytes(noise);
         put(node.kv(), "noise" + i, noise);
       }
-      try (ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+      try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
         await()
             .pollInterval(Duration.ofMillis(5))
             .atMost(Duration.ofSeconds(60))
@@ -123,7 +124,7 @@ class PointInTimeTest {
   private void keepUntilTheNextBackupIsDue(KvNode node) throws IOException {
     node.awaitLeader(Duration.ofSeconds(30));
     write(node.kv(), 20);
-    try (ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+    try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       awaitKept(node, kept);
     }
     Backup first = BackupFolder.list(backups).get(0);
@@ -136,12 +137,12 @@ class PointInTimeTest {
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
       keepUntilTheNextBackupIsDue(node);
       try (DirectoryLock other = DirectoryLock.take(backups);
-          ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+          ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
         await().atMost(Duration.ofSeconds(60)).until(() -> kept.problem().isPresent());
         put(node.kv(), "last", bytes("v"));
       }
       check(Long.MAX_VALUE, 0);
-      try (ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+      try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
         await().atMost(Duration.ofSeconds(60)).until(() -> BackupFolder.list(backups).size() == 2);
         assertThat(kept.problem()).isEmpty();
       }
@@ -174,7 +175,7 @@ class PointInTimeTest {
   @Test
   void aLogWithAHoleIsRefused() throws IOException {
     try (KvNode node = KvNode.open(folder.resolve("data"));
-        ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
+        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
       await().atMost(Duration.ofSeconds(60)).until(() -> kept.reached().index() >= 0);
       write(node.kv(), 20);

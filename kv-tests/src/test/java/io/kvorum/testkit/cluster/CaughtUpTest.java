@@ -86,7 +86,7 @@ final class CaughtUpTest {
     host("a", 1);
     write(node(1).kv(), FIRST);
     write(group(1).kv(), FURTHER);
-    nodes.put(2, described(2).join(address(1)).start());
+    nodes.put(2, described(2).seeds(address(1)).start());
     assertThatThrownBy(() -> node(1).replaceMember("n1", "n2", address(2), PATIENCE))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContainingAll("groups [a]", "groups().remove(\"a\"", "groups().join(\"a\")");
@@ -100,7 +100,7 @@ final class CaughtUpTest {
       expect(node(2).kv(), FIRST);
       expect(group(2).kv(), FURTHER);
       node(2).close();
-      nodes.put(2, described(2).join(address(1)).start());
+      nodes.put(2, described(2).seeds(address(1)).start());
       awaitReady();
     }
   }
@@ -116,7 +116,7 @@ final class CaughtUpTest {
         .hasMessageContaining("strand the groups [b]");
     await().atMost(PATIENCE).until(() -> node(2).ready().reason().contains("group b: "));
     node(2).groups().remove("b", true);
-    nodes.put(4, described(4).join(address(1)).start());
+    nodes.put(4, described(4).seeds(address(1)).start());
     node(1).replaceMember("n3", "n4", address(4), PATIENCE);
     KvGroup added = node(4).groups().add("a", members(1, 2, 4));
     awaitReady();
@@ -129,16 +129,16 @@ final class CaughtUpTest {
   void aLearnerWithoutThePartsIsNotPromoted() throws IOException {
     foundAlone();
     write(node(1).kv(), FIRST);
-    nodes.put(2, described(2).join(address(1)).diskReserve(NO_ROOM).start());
+    nodes.put(2, described(2).seeds(address(1)).diskReserve(NO_ROOM).start());
     awaitLacking(1, "n2");
-    nodes.put(3, described(3).join(address(1)).start()); // it waits for its turn
+    nodes.put(3, described(3).seeds(address(1)).start()); // it waits for its turn
     assertThatThrownBy(() -> node(1).addMember("n2", address(2), Duration.ofSeconds(2)))
         .isInstanceOf(UnavailableException.class);
     assertThat(node(1).members().values())
         .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
         .hasSize(1);
     node(2).close();
-    nodes.put(2, described(2).join(address(1)).start());
+    nodes.put(2, described(2).seeds(address(1)).start());
     awaitReady();
     assertThat(parts(2)).hasSize(2);
     assertThat(parts(3)).hasSize(2);
@@ -170,7 +170,7 @@ final class CaughtUpTest {
     node(1).close();
     Files.delete(parts(1).get(0));
     found(1);
-    nodes.put(2, described(2).join(address(1)).start());
+    nodes.put(2, described(2).seeds(address(1)).start());
     awaitReady();
     for (KvNode node : nodes.values()) {
       await()
@@ -196,7 +196,7 @@ final class CaughtUpTest {
             () ->
                 assertThatThrownBy(() -> node(1).removeMember("n3", Duration.ofSeconds(1)))
                     .hasMessageContainingAll("the keys \"large\"", "on an empty directory"));
-    nodes.put(4, described(4).join(address(1)).start()); // a successor changes nothing about that
+    nodes.put(4, described(4).seeds(address(1)).start()); // a successor changes nothing about that
     await()
         .atMost(PATIENCE)
         .untilAsserted(

@@ -365,8 +365,8 @@ class ClientTest {
     KvNode n1 = found(replica("n1", at.get(0)));
     try (KvorumClient client = client(at.get(0))) {
       client.kv().put(KEY, KEY);
-      KvNode n2 = start(replica("n2", at.get(1)).join(at.get(0)));
-      KvNode n3 = start(replica("n3", at.get(2)).join(at.get(0)));
+      KvNode n2 = start(replica("n2", at.get(1)).seeds(at.get(0)));
+      KvNode n3 = start(replica("n3", at.get(2)).seeds(at.get(0)));
       await().atMost(PATIENCE).until(() -> n2.ready().isYes() && n3.ready().isYes());
       leads(n3, client);
       n3.removeMember("n1", PATIENCE);
@@ -375,7 +375,7 @@ class ClientTest {
 
       leads(n2, client); // so the client is connected to the old address
       n2.close();
-      KvNode moved = start(replica("n2", at.get(3)).join(at.get(2)));
+      KvNode moved = start(replica("n2", at.get(3)).seeds(at.get(2)));
       await().atMost(PATIENCE).until(() -> moved.ready().isYes());
       leads(moved, client);
       client.kv().delete(KEY);

@@ -110,7 +110,7 @@ final class GroupMembersTest {
   @Test
   void aHostThatIsLostIsReplaced() {
     nodes.remove("n1").close();
-    start("n4", described("n4").join(addresses.get("n2")));
+    start("n4", described("n4").seeds(addresses.get("n2")));
     await().atMost(PATIENCE).until(() -> nodes.get("n2").members().containsKey("n4"));
     KvGroup joined = nodes.get("n4").groups().join(ORDERS);
     assertThat(nodes.get("n4").groups().join(ORDERS)).as("once more").isSameAs(joined);
@@ -119,7 +119,7 @@ final class GroupMembersTest {
     awaitVoters("n4", "n2", "n3", "n4");
 
     nodes.remove("n4").close();
-    start("n4", described("n4").join(addresses.get("n2")));
+    start("n4", described("n4").seeds(addresses.get("n2")));
     awaitVoters("n4", "n2", "n3", "n4");
     orders("n4").transferLeadership("n4", PATIENCE);
     assertThat(orders("n4").leader()).contains("n4");

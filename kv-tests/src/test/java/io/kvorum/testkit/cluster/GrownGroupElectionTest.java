@@ -28,7 +28,7 @@ class GrownGroupElectionTest {
   @Test
   void theFounderStandsAgainAfterItHasLostItsMajority() {
     List<String> at = FreePorts.choose(2).stream().map(port -> "127.0.0.1:" + port).toList();
-    KvNode.Builder second = replica("n2", at.get(1)).join(at.get(0));
+    KvNode.Builder second = replica("n2", at.get(1)).seeds(at.get(0));
     KvNode.Builder founder = replica("n1", at.get(0));
     founder.init();
     try (KvNode n1 = founder.start()) {

@@ -75,7 +75,7 @@ class LostDirectoryTest {
             KvNode.builder()
                 .dataDir(folder.resolve("n" + i))
                 .peer("n" + i, at.get(i))
-                .join(at.get(0))
+                .seeds(at.get(0))
                 .start();
     try (KvNode first = founder.start();
         KvNode second = joining.apply(1);

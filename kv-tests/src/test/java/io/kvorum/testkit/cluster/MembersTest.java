@@ -102,7 +102,7 @@ class MembersTest {
     for (String id : List.of("n2", "n3")) {
       written.add(id.getBytes(UTF_8));
       first.kv().put(id.getBytes(UTF_8), KEY);
-      start(id, described(id).join(addresses.get("n1")));
+      start(id, described(id).seeds(addresses.get("n1")));
       await()
           .atMost(PATIENCE)
           .until(
@@ -141,7 +141,7 @@ class MembersTest {
     // A learner without room for the parts of a large value stays a learner.
     await().atMost(PATIENCE).until(() -> first.featureLevel() >= Request.PARTS_LEVEL);
     first.kv().putStream("large".getBytes(UTF_8), new GeneratedValue(1, 5 << 20).stream());
-    start("n2", described("n2").join(addresses.get("n1")).diskReserve(Long.MAX_VALUE / 2));
+    start("n2", described("n2").seeds(addresses.get("n1")).diskReserve(Long.MAX_VALUE / 2));
     GroupMember learner =
         await().atMost(PATIENCE).until(() -> first.members().get("n2"), Objects::nonNull);
 
@@ -151,7 +151,7 @@ class MembersTest {
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("n2 is just being taken in");
     nodes.remove("n2").close();
-    KvNode second = start("n2", described("n2").join(addresses.get("n1")));
+    KvNode second = start("n2", described("n2").seeds(addresses.get("n1")));
     awaitMembers("n1", "n2");
     assertThat(second.kv().withTimeout(PATIENCE).get(KEY)).hasSize(1 << 20);
   }
@@ -180,7 +180,7 @@ class MembersTest {
     assertThatThrownBy(() -> asked.replaceMember("n3", "n3", addresses.get("n4"), PATIENCE))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("does not replace itself");
-    KvNode joined = start("n4", described("n4").join(addresses.get("n2")));
+    KvNode joined = start("n4", described("n4").seeds(addresses.get("n2")));
     asked.replaceMember("n3", "n4", addresses.get("n4"), PATIENCE);
     awaitMembers("n1", "n2", "n4");
     assertThat(joined.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(KEY);
@@ -194,10 +194,6 @@ class MembersTest {
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("belongs to the group of n1")
         .hasMessageContaining("join(");
-    start("n2", described("n2"));
-    assertThatThrownBy(() -> described("n1").join(addresses.get("n2")).start())
-        .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("does not join another group");
   }
 
   /** As when a line of one service's settings was copied into another one's. */
@@ -304,7 +300,7 @@ class MembersTest {
                   start(
                       "n3",
                       joins
-                          ? again.join(addresses.get("n1"))
+                          ? again.seeds(addresses.get("n1"))
                           : again.group(group("n1", "n2", "n3")));
               await().atMost(PATIENCE).until(() -> removed.failure().isPresent());
               throw removed.failure().orElseThrow();
@@ -331,7 +327,7 @@ class MembersTest {
         KvNode.builder()
             .dataDir(folder.resolve("new"))
             .peer("n3", addresses.get("n4"))
-            .join(addresses.get("n1")));
+            .seeds(addresses.get("n1")));
     awaitMembers("n1", "n2", "n3");
     nodes.remove("n2").close(); // the new one is needed from now on
     first.kv().withTimeout(PATIENCE).put(KEY, "new".getBytes(UTF_8));

@@ -140,7 +140,7 @@ class OneHistoryTest {
   @Test
   void aReplicaThatHasJoinedKeepsStartingWhenItIsLeftAlone() {
     KvNode first = grown(1).get(0);
-    KvNode.Builder second = alone(2, "n2").join(addresses.get(0));
+    KvNode.Builder second = alone(2, "n2").seeds(addresses.get(0));
     try (KvNode joined = ready(second)) {
       joined.removeMember("n1", PATIENCE);
     }

@@ -13,6 +13,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.ReplicaCheck;
@@ -233,7 +234,8 @@ final class PartedValueTest {
   void commitsThatAreKeptHoldTheBytes() {
     Path backups = folder.resolve("backups");
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
-      try (ContinuousBackup kept = cluster.awaitLeader().keepBackups(backups, Duration.ofDays(1))) {
+      try (ContinuousBackup kept =
+          Archivers.ofFirstGroup(cluster.awaitLeader(), backups, Duration.ofDays(1))) {
         await().until(() -> !BackupFolder.list(backups).isEmpty());
         Commit commit = write(cluster);
         await().until(() -> kept.reached().index() >= commit.position().index());

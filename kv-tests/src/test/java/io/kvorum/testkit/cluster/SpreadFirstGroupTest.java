@@ -28,7 +28,6 @@ import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
-import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.simulation.Simulated;
@@ -144,7 +143,6 @@ final class SpreadFirstGroupTest {
       for (String key : List.of("page/1", "page/2")) {
         node.kv().withTimeout(PATIENCE).put(bytes(key), bytes("old"));
       }
-      ContinuousBackup alone = node.keepBackups(dir.resolve("alone"), Duration.ofDays(1));
       try (Service onNode = new Service("node", node.kv());
           Service onClient = new Service("client", client.kv())) {
         List<Service> services = List.of(onNode, onClient);
@@ -200,11 +198,6 @@ final class SpreadFirstGroupTest {
         }
       }
 
-      await()
-          .atMost(PATIENCE)
-          .until(
-              () ->
-                  alone.problem().filter(why -> why.toString().contains("has routes")).isPresent());
       assertThatThrownBy(() -> node.backup(dir.resolve("other")))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("groups().backup");

@@ -182,7 +182,7 @@ final class GroupChild {
         KvNode.builder()
             .dataDir(root.resolve(GroupScript.NEW))
             .peer(GroupScript.NEW, "127.0.0.1:" + FreePorts.choose(1).get(0))
-            .join(cluster.address("n1") + "," + cluster.address("n2"));
+            .seeds(cluster.address("n1") + "," + cluster.address("n2"));
     settings(mode).accept(builder);
     KvNode joined = builder.start();
     await()

@@ -108,10 +108,10 @@ final class DeadNewcomerTest {
 
     private void check() {
       List<RaftGroup> founders = found();
-      var dead = start(4, node -> node.join("192.0.2.1:7000"));
+      var dead = start(4, node -> node.seeds("192.0.2.1:7000"));
       await(50, () -> founders.stream().anyMatch(raft -> raft.progress("n4").isPresent()));
       kernel.process("n4").pause();
-      var next = start(5, node -> node.join("192.0.2.1:7000"));
+      var next = start(5, node -> node.seeds("192.0.2.1:7000"));
       await(10_000, () -> founders.get(0).voters().current().contains("n5"));
       assertThat(founders.get(0).voters().current()).doesNotContain("n4");
 

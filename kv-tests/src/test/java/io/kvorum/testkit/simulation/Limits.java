@@ -127,7 +127,7 @@ record Limits(
 
   void applyTo(KvNode.Builder node) {
     node.retention(retention)
-        .sessionTimeToLive(sessionLife)
+        .outcomeTimeToLive(sessionLife)
         .uploadTimeToLive(uploadLife)
         .maxInFlight(writesInFlight, bytesInFlight)
         .diskReserve(diskReserve)

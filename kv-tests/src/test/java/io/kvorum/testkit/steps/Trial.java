@@ -329,7 +329,7 @@ final class Trial implements AutoCloseable {
       node.tls(tls);
     }
     if (!procedure.founders().contains(id)) {
-      node.join(address("n1") + "," + address("n2"));
+      node.seeds(address("n1") + "," + address("n2"));
     } else {
       node.group(
           procedure.founders().stream()

@@ -119,7 +119,7 @@ class AccessTest {
     assertThat(ask(3, new PeerRequest.AddMember("web", at(3), 1_000)).toString()).contains(REFUSED);
 
     try (Warnings warnings = new Warnings(Identities.class)) {
-      start(replica("web", 5).join(at(1)));
+      start(replica("web", 5).seeds(at(1)));
       await().atMost(PATIENCE).until(() -> warnings.count("may not act as replica web") > 0);
     }
     assertThat(n1.members()).containsOnlyKeys("n1");
@@ -275,7 +275,7 @@ class AccessTest {
     KvNode n2 = start(ruled.apply(2).group(group));
     KvNode n3 = start(ruled.apply(3).group(group));
     n1.kv().put(KEY, KEY);
-    KvNode n4 = start(ruled.apply(4).join(at(1)));
+    KvNode n4 = start(ruled.apply(4).seeds(at(1)));
     awaitReady(n1, n2, n3, n4);
     assertThatThrownBy(() -> get(9, 1)).hasMessageContaining(REFUSED);
     assertThat(get(3, 1)).isEqualTo(KEY);
@@ -309,7 +309,7 @@ class AccessTest {
     KvNode n3 = start(ruled.apply(3).group(group));
     awaitReady(n1, n2, n3);
     n3.close();
-    KvNode n4 = start(ruled.apply(4).join(at(1)));
+    KvNode n4 = start(ruled.apply(4).seeds(at(1)));
     awaitReady(n4);
     n1.removeMember("n2", PATIENCE);
     n2.close();

@@ -150,6 +150,12 @@ public final class BackupKeeper extends ClusterBackup {
     return folder;
   }
 
+  /** Whether this node is the keeper, and has brought the folder up to date at least once. */
+  public boolean hasBegun() {
+    Archiver running = archiver;
+    return running != null && running.hasBegun().getAsBoolean();
+  }
+
   /** Whether {@link #close} was called. */
   public boolean isClosed() {
     return worker.isStopping();
