@@ -41,7 +41,6 @@ final class NodeRules {
       List.of(
           "runtime",
           "net net.protocol net.tls",
-          "net.legacy",
           "net.rpc",
           "group group.log",
           "group.raft group.clock",
@@ -251,17 +250,6 @@ final class NodeRules {
   }
 
   @ArchTest
-  void onlyTheTransportKnowsTheReleasedGrammars(JavaClasses product) {
-    classes()
-        .that()
-        .resideInAPackage(INTERNAL + "net.legacy")
-        .should()
-        .onlyHaveDependentClassesThat()
-        .resideInAnyPackage(INTERNAL + "net.legacy", INTERNAL + "net.rpc")
-        .check(raft(product));
-  }
-
-  @ArchTest
   void onlyTheProtocolTestsTheTypeOfAnAnswer(JavaClasses product) {
     Set<String> testing =
         raft(product).stream()
@@ -271,8 +259,7 @@ final class NodeRules {
             .map(check -> check.getOwner().getOwner().getPackageName())
             .collect(Collectors.toSet());
 
-    assertThat(testing)
-        .containsOnly(INTERNAL + "net.protocol", INTERNAL + "net.legacy", INTERNAL + "net.rpc");
+    assertThat(testing).containsOnly(INTERNAL + "net.protocol", INTERNAL + "net.rpc");
   }
 
   @ArchTest

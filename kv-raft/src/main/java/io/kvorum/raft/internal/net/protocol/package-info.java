@@ -9,10 +9,8 @@
  * message = 2 RequestProto | 2 AnswerProto        the first byte is the version
  * </pre>
  *
- * <p>Releases 0.1 and 0.2 speak version 1, see {@code io.kvorum.raft.internal.net.legacy}. They
- * refuse a message of version 2 in version 1, and do nothing. The sender then repeats the message
- * in version 1, and stays with that version until the connection ends. A node answers in the
- * version of the request.
+ * <p>A node refuses a message of another version as invalid, in version 2. An answer in version 1
+ * would make a node of 0.10 switch to that version.
  *
  * <p>Commands and replies are those of {@link io.kvorum.fsm.wire}. They and the content of blobs
  * travel as opaque bytes.

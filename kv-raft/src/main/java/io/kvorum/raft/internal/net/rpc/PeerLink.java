@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
-import io.kvorum.raft.internal.net.legacy.LegacyClient;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -108,7 +108,6 @@ final class PeerLink {
     final AtomicBoolean probed = new AtomicBoolean();
     final Queue<Transit> longRequests = new ConcurrentLinkedQueue<>(); // not yet arrived
     final AtomicLong longBytes = new AtomicLong(); // of long requests without an answer
-    volatile boolean isLegacy; // the peer has answered in version 1
     volatile long heardNanos; // of an answer, or when the first one became due
 
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
@@ -127,7 +126,7 @@ final class PeerLink {
       Transit transit = new Transit(ticker.nanos(), longBytes.addAndGet(bytes));
       longRequests.add(transit);
       CompletableFuture<?> arrival =
-          isLegacy ? answer : line.ask(request, Wire.encode(new Addressed(null, null, probe)));
+          line.ask(request, Wire.encode(new Addressed(null, null, probe)));
       var unused = arrival.whenComplete((result, error) -> longRequests.remove(transit));
       unused = answer.whenComplete((result, error) -> longBytes.addAndGet(-bytes));
     }
@@ -170,29 +169,13 @@ final class PeerLink {
   private CompletableFuture<PeerAnswer> ask(
       Connection connection, Addressed addressed, long millis) {
     PeerRequest request = addressed.request();
-    if (connection.isLegacy) {
-      return LegacyClient.ask(addressed, message -> exchange(connection, request, message, millis));
-    }
-    return exchange(connection, request, Wire.encode(addressed), millis)
-        .thenCompose(
-            answer -> {
-              if (Wire.isCurrent(answer)) {
-                return CompletableFuture.completedFuture(decode(answer));
-              }
-              connection.isLegacy = true; // the peer could not read it, and did nothing
-              return ask(connection, addressed, millis);
-            });
-  }
-
-  private CompletableFuture<ByteString> exchange(
-      Connection connection, PeerRequest request, ByteString message, long millis) {
-    CompletableFuture<ByteString> asked = connection.ask(request, message);
+    CompletableFuture<ByteString> asked = connection.ask(request, Wire.encode(addressed));
     // Long writes delay this request twice: on their way to the leader, and to its followers.
     // A probe overtakes them, and still finds a dead connection.
     long extra = request.equals(probe) ? 0 : 2 * Transit.maxMillis(connection.longBytes.get());
     return ticker
         .orTimeout(asked, millis + extra, TimeUnit.MILLISECONDS)
-        .handle((answer, error) -> answer(connection, answer, error));
+        .handle((answer, error) -> decode(answer(connection, answer, error)));
   }
 
   /**
@@ -280,13 +263,14 @@ final class PeerLink {
               ? new NeverSentException(peer + " could not be reached: " + reason(cause), cause)
               : cause); // a NeverSentException too, of a stream that had ended
     }
-    if (!Wire.isCurrent(answer)) {
-      noteError(null);
-    }
+
     return answer;
   }
 
   private PeerAnswer decode(ByteString message) {
+    if (!Wire.isCurrent(message)) { // the peer could not read the request either
+      return new PeerAnswer.Refused(Refusal.INVALID, "it speaks another version of the protocol");
+    }
     PeerAnswer answer;
     try {
       answer = Wire.decodeAnswer(message);

@@ -3,14 +3,12 @@ package io.kvorum.raft.internal.net.rpc;
 
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.net.legacy.LegacyServer;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Status;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
-import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +47,7 @@ public final class RpcServer {
   private final Function<PeerIdentity, ? extends Connection> accept;
 
   /**
-   * Decodes each request once, and answers in its version of the protocol.
+   * Decodes each request once.
    *
    * @param accept is called for each stream; the streams of a peer end together
    */
@@ -71,17 +69,13 @@ public final class RpcServer {
 
   /** Answers an encoded request, for any transport. The future never fails. */
   public static CompletableFuture<ByteString> answer(ByteString message, Connection connection) {
-    boolean isCurrent = Wire.isCurrent(message);
+
     try {
-      return isCurrent
-          ? handle(Wire.decodeRequest(message), connection).thenApply(Wire::encode)
-          : LegacyServer.answer(message, request -> handle(request, connection), Scheduler.SYSTEM);
+      return handle(Wire.decodeRequest(message), connection).thenApply(Wire::encode);
     } catch (IOException | InvalidArgumentException e) {
       String why = DiskError.reason(e);
       return CompletableFuture.completedFuture(
-          isCurrent
-              ? Wire.encode(new PeerAnswer.Refused(Refusal.INVALID, why))
-              : LegacyServer.refuse(why));
+          Wire.encode(new PeerAnswer.Refused(Refusal.INVALID, why)));
     }
   }
 
