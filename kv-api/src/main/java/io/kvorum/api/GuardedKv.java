@@ -120,11 +120,6 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   }
 
   @Override
-  public List<String> nodesWithoutTableFormat(int format) {
-    return StoreInternals.of(kv).nodesWithoutTableFormat(format);
-  }
-
-  @Override
   public Duration callTimeout() {
     return StoreInternals.of(kv).callTimeout();
   }

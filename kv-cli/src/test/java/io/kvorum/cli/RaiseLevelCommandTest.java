@@ -8,6 +8,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,27 +21,36 @@ final class RaiseLevelCommandTest {
   @TempDir Path dir;
 
   @Test
-  void a_held_level_is_shown_and_rises_only_by_the_command() {
+  void a_hold_below_five_keeps_no_level_back() {
     String at = "127.0.0.1:" + FreePorts.choose(1).get(0);
     KvNode.Builder builder = KvNode.builder().dataDir(dir).peer("n1", at).holdFeatureLevel(2);
     builder.init();
-    assertThat(Run.of("put", "key", "value", "--dir", dir.toString()).code()).isZero();
+
     try (KvNode node = builder.start()) {
-      await().atMost(PATIENCE).until(() -> node.featureLevel() >= 2);
+      await().atMost(PATIENCE).until(() -> node.featureLevel() == 5);
       assertThat(Run.of("status", "--at", at).out())
-          .contains(
-              "feature_level: 2",
-              "feature_level_hold: 2",
-              "feature_level_waits_for: n1 holds level 2");
+          .contains("feature_level: 5", "feature_level_waits_for: nothing");
 
       Run unknown = Run.of("raise-level", "6", "--at", at);
       assertThat(unknown.code()).isOne();
       assertThat(unknown.err()).contains("this release knows 1 to 5");
 
       assertThat(Run.of("raise-level", "5", "--at", at).code()).isZero();
-      assertThat(Run.of("status", "--at", at).out())
-          .contains("feature_level: 5", "feature_level_waits_for: nothing")
-          .doesNotContain("history: none");
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void only_a_write_raises_a_stopped_directory_and_says_so() throws Exception {
+    Path archive = Path.of("../kv-tests/src/test/resources/stored/0.4.tar.xz").toAbsolutePath();
+    ProcessBuilder tar = new ProcessBuilder("tar", "-xJmf", archive.toString(), "./held");
+    assertThat(tar.directory(dir.toFile()).start().waitFor()).isZero();
+    String held = dir.resolve("held").toString(); // at level 2
+
+    assertThat(Run.of("get", "moment", "--dir", held).out()).startsWith("lost");
+    assertThat(Run.of("put", "moment", "new", "--dir", held).err())
+        .contains("raising the feature level to 5");
+    assertThat(Run.of("put", "moment", "newer", "--dir", held).err()).doesNotContain("level");
+    assertThat(Run.of("get", "moment", "--dir", held).out()).startsWith("newer");
   }
 }

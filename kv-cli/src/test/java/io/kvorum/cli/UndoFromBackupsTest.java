@@ -158,23 +158,6 @@ final class UndoFromBackupsTest {
   }
 
   @Test
-  void belowLevelFourALargeValueNeedsOverwrite() throws IOException {
-    try (KvNode node = start(builder().holdFeatureLevel(3), 3)) {
-      node.kv().putStream(bytes("m/large"), LARGE.stream());
-      Path one = node.backup(folder.resolve("backups")).path();
-      node.kv().delete(bytes("m/large"));
-      List<String> undo =
-          List.of("undo", "--at=" + address, "--prefix=m/", "--yes", "--backups=" + one);
-
-      Run refused = Run.of(words(undo));
-      assertThat(refused.err()).contains("below feature level 4");
-      assertThat(refused.code()).isEqualTo(2);
-      assertThat(Run.of(words(undo, "--overwrite")).code()).isZero();
-      assertLarge(node.kv(), "m/large");
-    }
-  }
-
-  @Test
   void backupsThatEndBeforeTheMomentRevertNoEarlierWrite() {
     try (KvNode node = start(builder(), 4)) {
       Path old = folder.resolve("backups");

@@ -362,8 +362,7 @@ public final class KvGroups {
    * out, with a warning: use {@link KvGroup#backup} for each.
    *
    * @return the time of the restore point
-   * @throws InvalidArgumentException if no routes are defined, or a group on other nodes runs
-   *     release 0.2
+   * @throws InvalidArgumentException if no routes are defined
    * @throws io.kvorum.api.StoreLockedException if the folder is in use
    * @throws KvException if it cannot be written
    */

@@ -142,8 +142,7 @@ public final class KvorumClient implements AutoCloseable {
   /**
    * Asks a member for {@link KvCluster#diagnose}.
    *
-   * @throws io.kvorum.api.UnavailableException if no member of release 0.5 or later answers within
-   *     the request timeout
+   * @throws io.kvorum.api.UnavailableException if no member answers within the request timeout
    */
   public Diagnosis diagnose() {
     StackReserve.check();

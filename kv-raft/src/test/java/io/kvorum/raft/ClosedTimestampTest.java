@@ -200,7 +200,7 @@ class ClosedTimestampTest {
         replicas.get(0).transferLeadership("n1", PATIENCE);
         await()
             .atMost(PATIENCE)
-            .until(() -> replicas.get(0).replica().writes().hasLevel(Request.FOLLOW_LEVEL));
+            .until(() -> replicas.get(0).replica().level().has(Request.FOLLOW_LEVEL));
       }
       all.get(0).groups().route(Routes.all("a").from(bytes("b"), "b"));
       ReplicatedKv kv = all.get(0).groups().sharded();
@@ -256,7 +256,7 @@ class ClosedTimestampTest {
 
   private static Replica atLevel(KvNode node) {
     Replica replica = node.groups().first();
-    await().atMost(PATIENCE).until(() -> replica.writes().hasLevel(Request.FOLLOW_LEVEL));
+    await().atMost(PATIENCE).until(() -> replica.level().has(Request.FOLLOW_LEVEL));
     return replica;
   }
 

@@ -34,13 +34,13 @@ class EarlyClientTest {
   private KvorumClient client;
 
   @BeforeEach
-  void writeWithoutAHistory() throws IOException {
+  void readWithoutAHistory() throws IOException {
     nodes = new ThreeNodes(dir);
     route.withoutHistory = true;
     NodeBuilder builder = ((NodeBuilder) nodes.described(1)).route(route);
-    nodes.start(builder.group(nodes.members(1))).kv().delete(KEY);
+    FaultyRoute.letTimePass(nodes.start(builder.group(nodes.members(1))));
     client = KvorumClient.builder().seeds(nodes.address(1)).requestTimeout(PATIENCE).start();
-    client.kv().put(KEY, KEY);
+    assertThat(client.kv().get(KEY)).isNull();
     awaitReason("the leader n1 answers; the cluster has no history yet");
   }
 
@@ -54,6 +54,7 @@ class EarlyClientTest {
   void takesTheHistoryThatItsClusterBegins() {
     route.withoutHistory = false;
     await().atMost(PATIENCE).until(() -> client.ready().reason().equals("the leader n1 answers"));
+    client.kv().put(KEY, KEY);
     assertThat(client.kv().get(KEY)).isEqualTo(KEY);
   }
 

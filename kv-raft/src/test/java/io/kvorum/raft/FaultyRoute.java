@@ -10,7 +10,10 @@ import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -43,6 +46,12 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
   volatile boolean withoutSessions;
   volatile boolean withoutHistory;
   volatile Consumer<Request.Once> beforeWrite = once -> {};
+
+  /** Adds an entry to a log, which may have no history and so take no write. */
+  static void letTimePass(KvNode node) {
+    Deadline deadline = Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
+    Reply unused = node.first().replica().urgently(new Request.Clock(0), deadline).join();
+  }
 
   @Override
   public LeaderRoute apply(LeaderRoute real) {

@@ -254,7 +254,7 @@ class IndependentGroupsTest {
   }
 
   private boolean hasBlindWrites(String group) {
-    return replica(group).writes().hasLevel(Request.BLIND_LEVEL);
+    return replica(group).level().has(Request.BLIND_LEVEL);
   }
 
   private Outcome prepare(String group, TransactionId id, byte[] key, long startTs) {

@@ -181,8 +181,11 @@ class ReplicaIdentityTest {
   @ValueSource(booleans = {false, true})
   void aLostStoreComesBackUnlessTheLogEndsBeforeItsHistory(boolean checkpoints) throws IOException {
     dir = folder.resolve("lone");
-    try (KvNode node = KvNode.builder().dataDir(dir).cluster("a").holdFeatureLevel(2).start()) {
-      node.kv().put(KEY, new byte[0]);
+    FaultyRoute route = new FaultyRoute();
+    route.withoutHistory = true;
+    try (KvNode node =
+        ((NodeBuilder) KvNode.builder()).route(route).dataDir(dir).cluster("a").start()) {
+      FaultyRoute.letTimePass(node);
       checkpointIf(checkpoints, node);
     }
     Path older = copy(dir.resolve("raft"), folder.resolve("older"));

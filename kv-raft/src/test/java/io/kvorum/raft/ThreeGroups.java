@@ -40,7 +40,7 @@ final class ThreeGroups implements AutoCloseable {
       await()
           .atMost(BOUND)
           .pollDelay(Duration.ZERO)
-          .until(() -> replica(group).writes().hasLevel(Request.FOLLOW_LEVEL));
+          .until(() -> replica(group).level().has(Request.FOLLOW_LEVEL));
     }
   }
 

@@ -15,15 +15,12 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.schema.Binder;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.DeclaredIndex;
-import io.kvorum.records.internal.schema.IndexedField;
-import io.kvorum.records.internal.schema.OlderNodes;
 import io.kvorum.records.internal.schema.Opening;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
@@ -488,11 +485,7 @@ public final class Table<K, R extends Record> {
     private final Binder binder;
     private final Map<String, Declaration> indexes = new LinkedHashMap<>();
 
-    private record Declaration(boolean isUnique, List<String> fields) {
-      boolean isPlain() {
-        return fields.stream().map(IndexedField::parse).allMatch(IndexedField::isPlain);
-      }
-    }
+    private record Declaration(boolean isUnique, List<String> fields) {}
 
     private Builder(String name, Class<R> type, String keyField, Class<K> keyType) {
       this.name = Arguments.name(name);
@@ -598,14 +591,10 @@ public final class Table<K, R extends Record> {
      * @throws DuplicateKeyException if the rows violate a new unique index, which is then dropped
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist; or if
      *     the constructor changes a stored value that a new index covers, which is then dropped
-     * @throws UpgradeIncompleteException if a node's release is too old for a new index
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
       ReplicatedKv patient = Preconditions.notNull(kv, "kv").withTimeout(wait);
-      indexes.entrySet().stream()
-          .filter(index -> !index.getValue().isPlain())
-          .findFirst()
-          .ifPresent(index -> OlderNodes.checkNoneIsLockedOut(patient, name, index.getKey()));
+
       RenameCorrection renames = new RenameCorrection(kv, name);
       Opened<K, R> table = renames.open(patient, tx -> register(kv, tx, renames));
       IndexBuilder builder = new IndexBuilder(table.store);

@@ -51,7 +51,6 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests and bytes of backups follow the new commits, not the history or the failures. */
 @Tag("slow")
@@ -358,9 +357,8 @@ class BucketCostTest {
     assertThat(server.downloaded.get()).isLessThan(11L * MB);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {3, 4})
-  void momentsMoveToPagesUnlessTheClusterMayRollBack(int level) throws IOException {
+  @Test
+  void momentsMoveToPages() throws IOException {
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
     List<Instant> moments = new ArrayList<>();
     try (KvNode node =
@@ -368,9 +366,8 @@ class BucketCostTest {
             .dataDir(dir.resolve("node"))
             .peer("n1", address)
             .requestTimeout(Nodes.PATIENCE)
-            .holdFeatureLevel(level)
             .start()) {
-      until(() -> node.ready().isYes() && node.featureLevel() == level);
+      until(() -> node.ready().isYes());
       node.groups().add("a", "n1=" + address).awaitLeader(Nodes.PATIENCE);
       node.groups().route(Routes.all("a"));
       for (int i = 0; i < 4; i++) {
@@ -383,25 +380,21 @@ class BucketCostTest {
       }
     }
     List<String> pages = server.keys("PUT", "/earlier-moments/");
-    assertThat(pages).hasSize(level == 4 ? 3 : 0);
+    assertThat(pages).hasSize(3);
     assertThat(BackupFolder.verify(folder).problems()).isEmpty();
     Commit first = KvNode.builder().dataDir(dir.resolve("first")).restore(folder, moments.get(0));
     assertThat(CommitTimes.time(first.timestamp())).isEqualTo(moments.get(0));
-    if (level == 4) {
-      MemoryServer.Item page = Objects.requireNonNull(server.items.remove(pages.get(1)));
-      assertThat(BackupFolder.verify(folder).problems())
-          .anyMatch(text -> text.contains("are lost"));
-      server.items.put(pages.get(1), page);
-      try (KvNode node =
-          KvNode.builder().dataDir(dir.resolve("node")).peer("n1", address).start()) {
-        until(() -> node.ready().isYes());
-        server.age();
-        node.groups().backup(folder);
-        node.groups().backup(folder);
-      }
-      assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isNotEmpty();
-      assertThat(server.items).doesNotContainKeys(pages.toArray(String[]::new));
-      assertThat(BackupFolder.verify(folder).problems()).isEmpty();
+    MemoryServer.Item page = Objects.requireNonNull(server.items.remove(pages.get(1)));
+    assertThat(BackupFolder.verify(folder).problems()).anyMatch(text -> text.contains("are lost"));
+    server.items.put(pages.get(1), page);
+    try (KvNode node = KvNode.builder().dataDir(dir.resolve("node")).peer("n1", address).start()) {
+      until(() -> node.ready().isYes());
+      server.age();
+      node.groups().backup(folder);
+      node.groups().backup(folder);
     }
+    assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isNotEmpty();
+    assertThat(server.items).doesNotContainKeys(pages.toArray(String[]::new));
+    assertThat(BackupFolder.verify(folder).problems()).isEmpty();
   }
 }

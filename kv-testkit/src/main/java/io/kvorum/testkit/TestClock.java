@@ -12,7 +12,6 @@ import io.kvorum.api.Update;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.time.SkippedTime;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import java.time.Clock;
@@ -29,7 +28,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -55,7 +53,7 @@ public final class TestClock {
   /** An expiry may lie within a millisecond, and the log's clock counts whole milliseconds. */
   private static final Duration MARGIN = Duration.ofMillis(2);
 
-  /** How long a step waits for a subscriber or a feature level, which a test may hold back. */
+  /** How long a step waits for a subscriber , which a test may hold back. */
   private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
   private static final byte[] ANY_KEY = "kvorum.clock".getBytes(UTF_8);
@@ -149,17 +147,15 @@ public final class TestClock {
   }
 
   /*
-   * A log learns the time from its next entry. An update whose condition fails changes no key. It
-   * is no entry either, until a new group has raised its feature level.
+   * A log learns the time from its next entry. An update whose condition fails changes no key.
    */
   private void stampLogs() {
     KvNode leader = cluster.awaitLeader();
-    stamp(leader.kv(), leader::featureLevel);
-    leader.groups().all().values().forEach(group -> stamp(group.kv(), group::featureLevel));
+    stamp(leader.kv());
+    leader.groups().all().values().forEach(group -> stamp(group.kv()));
   }
 
-  private static void stamp(ReplicatedKv kv, IntSupplier level) {
-    awaitBriefly(List.of(() -> level.getAsInt() >= Request.UPDATES_LEVEL));
+  private static void stamp(ReplicatedKv kv) {
     byte[] absent = Codec.uuid().encode(UUID.randomUUID());
     try {
       var unused = kv.withTimeout(PATIENCE).update(Update.compareAndDelete(ANY_KEY, absent));

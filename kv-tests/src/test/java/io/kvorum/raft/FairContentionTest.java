@@ -91,7 +91,7 @@ final class FairContentionTest {
         .until(
             () ->
                 replicas("a", "z")
-                    .allMatch(replica -> replica.writes().hasLevel(Request.PRIORITY_LEVEL)));
+                    .allMatch(replica -> replica.level().has(Request.PRIORITY_LEVEL)));
     cluster.awaitLeader().groups().route(Routes.all("a").from(bytes("z"), "z"));
   }
 

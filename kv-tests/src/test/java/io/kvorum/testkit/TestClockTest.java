@@ -195,15 +195,6 @@ class TestClockTest {
   }
 
   @Test
-  @Tag("slow")
-  void aGroupThatIsHeldBelowPlacementStillGetsAllItsVoters() {
-    try (ThrowawayGroup group = ThrowawayGroup.start(3, node -> node.holdFeatureLevel(1))) {
-      group.cluster().stop(group.node().id());
-      assertThat(group.cluster().awaitKv().counter("n").increment()).isOne();
-    }
-  }
-
-  @Test
   @KvorumTest(keepSnapshots = true)
   void snapshotsCanBeKeptAndAWatchThenSkipsNothing(ReplicatedKv kv, TestClock clock) {
     long first = kv.put(KEY, KEY, LIFE).timestamp();

@@ -4,7 +4,6 @@ package io.kvorum.api.internal;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,9 +39,6 @@ public interface StoreInternals extends ReadCounts {
 
   /** The context class loader of the threads of its node or client; for a wrapper, its own. */
   ClassLoader classLoader();
-
-  /** Asks all nodes, and returns those whose release lacks this format of a table's schema. */
-  List<String> nodesWithoutTableFormat(int format);
 
   /** The reads of the disk by this node's replica of the first or only group. */
   DiskReads diskReads();

@@ -9,7 +9,6 @@ import java.util.List;
 /**
  * A visible entry with its timestamps.
  *
- * @param commitTs 0 if a node of release 0.5 or older has answered without the timestamps
  * @param expireAt 0 for never
  */
 public record StoredEntry(KeyValue entry, long commitTs, long expireAt) {

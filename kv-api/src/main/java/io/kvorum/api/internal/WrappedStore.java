@@ -76,11 +76,6 @@ public final class WrappedStore implements StoreInternals {
   }
 
   @Override
-  public List<String> nodesWithoutTableFormat(int format) {
-    return wrapped().map(store -> store.nodesWithoutTableFormat(format)).orElse(List.of());
-  }
-
-  @Override
   public Duration callTimeout() {
     return kv instanceof StoreInternals forwarded ? forwarded.callTimeout() : USUAL_TIMEOUT;
   }

@@ -11,6 +11,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.raft.internal.tools.ReplicaFiles;
@@ -18,10 +19,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +49,10 @@ final class GroupOfOne implements KeySpace {
   /**
    * Starts the replica, at a free port of the loopback interface.
    *
+   * @param notices is told if the start raises the feature level
    * @throws InvalidInputException if its group has other members
    */
-  static GroupOfOne start(Path dir) {
+  static GroupOfOne start(Path dir, Consumer<String> notices) {
     ReplicaFiles files = filesIn(dir);
     int members = files.members().size();
     if (members > 1) {
@@ -60,12 +64,13 @@ final class GroupOfOne implements KeySpace {
               + " members, and a write needs a majority; start the replicas, and use"
               + " --at HOST:PORT");
     }
+    warnOfRaise(dir, notices);
     KvNode node =
         KvNode.builder()
             .dataDir(dir)
             .cluster(files.cluster())
             .peer(files.replica(), "127.0.0.1:" + freePort())
-            .holdFeatureLevel(1) // the service decides when its level rises
+            .holdFeatureLevel(FeatureLevel.FLOOR) // the service decides on higher levels
             .start();
     try {
       node.awaitLeader(ELECTION);
@@ -73,6 +78,22 @@ final class GroupOfOne implements KeySpace {
     } catch (RuntimeException | Error e) {
       node.close();
       throw e;
+    }
+  }
+
+  private static void warnOfRaise(Path dir, Consumer<String> notices) {
+    if (!Files.isDirectory(dir.resolve("store"))) {
+      return; // it was founded, and has never run
+    }
+    try (StoppedStore stored = StoppedStore.open(dir, warning -> {})) {
+      if (stored.featureLevel() < FeatureLevel.FLOOR) {
+        notices.accept(
+            "raising the feature level to "
+                + FeatureLevel.FLOOR
+                + ", so releases before 0.7 cannot open "
+                + dir
+                + " any more");
+      }
     }
   }
 

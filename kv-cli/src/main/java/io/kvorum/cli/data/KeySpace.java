@@ -49,8 +49,7 @@ public interface KeySpace extends AutoCloseable {
     /**
      * Takes the next entry.
      *
-     * @param expireAt the expiry as a cursor reports it; -1 if a member of 0.2.0 does not report
-     *     it, -2 for a value that ends with a lease
+     * @param expireAt the expiry as a cursor reports it; -2 for a value that ends with a lease
      */
     boolean visit(KeyValue entry, long expireAt);
 
@@ -77,7 +76,7 @@ public interface KeySpace extends AutoCloseable {
   /** Has the node log an action of this command; see {@link #write}. */
   void audit(CommandEvent event);
 
-  /** A timestamp below all later commits in a range; 0 if the node cannot tell. */
+  /** A timestamp below all later commits in a range. */
   default long timestamp(KeyRange range) {
     return kv().readTimestamp(range, ReadOptions.linearizable());
   }

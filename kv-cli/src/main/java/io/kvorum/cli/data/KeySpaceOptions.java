@@ -52,7 +52,7 @@ public final class KeySpaceOptions {
   /** Opens the key space for reading and writing. */
   public KeySpace toWrite() {
     Path stopped = stopped();
-    return stopped == null ? running() : GroupOfOne.start(stopped);
+    return stopped == null ? running() : GroupOfOne.start(stopped, Terminal.of(command)::say);
   }
 
   /**

@@ -43,7 +43,6 @@ public final class RunningMember implements KeySpace {
   private final @Nullable String group;
   private final boolean isFirst;
   private final int maxValueBytes;
-  private final boolean isOfOldRelease; // 0.2, whose followers forward no exactly-once write
   private @Nullable CommandStore store; // guarded by this
   private volatile ReadOptions scans = ReadOptions.linearizable();
 
@@ -57,12 +56,6 @@ public final class RunningMember implements KeySpace {
     this.group = group;
     this.isFirst = isFirst;
     this.maxValueBytes = cluster.maxValueBytes();
-    try {
-      this.isOfOldRelease = !isSharded() && !cluster.replicaStatus().containsKey("clock");
-    } catch (RuntimeException | Error e) {
-      cluster.close();
-      throw e;
-    }
   }
 
   /**
@@ -138,39 +131,28 @@ public final class RunningMember implements KeySpace {
     scans = ReadOptions.at(ts);
   }
 
-  @Override
-  public long timestamp(KeyRange range) {
-    return isOfOldRelease ? 0 : KeySpace.super.timestamp(range);
-  }
-
   /* If the named group is part of a sharded store, another group may hold the schema. */
   @Override
   public List<Description> owners(List<byte[]> keys) {
-    if (isOfOldRelease) {
-      return List.of();
-    }
+
     boolean isPart = group != null && Omissions.lacksKeys(records(), KeyRange.all());
     return Schemas.of(isPart ? cluster.sharded().kv() : kv()).owners(keys);
   }
 
   @Override
   public void audit(CommandEvent event) {
-    if (!isOfOldRelease) {
-      store().audit(event);
-    }
+    store().audit(event);
   }
 
   @Override
   public List<String> omissions(KeyRange range) {
     List<String> all = new ArrayList<>();
-    if (!isOfOldRelease) {
-      StoreReader records = records();
-      if (group != null || (isFirst && StateReads.held(records).holdings().isEmpty())) {
-        all.addAll(Omissions.ofRouted(records, range));
-      }
-      if (group == null) {
-        all.addAll(Omissions.ofUnrouted(records, cluster.hostedGroups()));
-      }
+    StoreReader records = records();
+    if (group != null || (isFirst && StateReads.held(records).holdings().isEmpty())) {
+      all.addAll(Omissions.ofRouted(records, range));
+    }
+    if (group == null) {
+      all.addAll(Omissions.ofUnrouted(records, cluster.hostedGroups()));
     }
     return all;
   }
@@ -213,14 +195,10 @@ public final class RunningMember implements KeySpace {
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     return CompletableFuture.completedFuture(mutations)
-        .thenCompose(
-            given -> isOfOldRelease ? cluster.writeAtReplica(given) : kv().writeAsync(given));
+        .thenCompose(given -> kv().writeAsync(given));
   }
 
-  /**
-   * The longest value that the member accepts. If the member does not report its limit, the highest
-   * limit that any replica can have.
-   */
+  /** The longest value that the member accepts. */
   public int maxValueBytes() {
     return maxValueBytes;
   }

@@ -14,6 +14,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.internal.tools.CommandEvent;
@@ -84,6 +85,11 @@ final class StoppedStore implements KeySpace {
       release(lock);
       throw e;
     }
+  }
+
+  /** The feature level that the store has applied. */
+  int featureLevel() {
+    return FeatureLevel.of(store);
   }
 
   private static void release(@Nullable DirectoryLock lock) {

@@ -24,8 +24,6 @@ import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.raft.internal.tools.CommandStore;
 import io.kvorum.raft.internal.tools.StoredRoutes;
@@ -236,15 +234,7 @@ public final class UndoCommand implements Callable<Integer> {
       terminal.print(json ? preview.json().with("written", 0).toString() : "Nothing was changed.");
       return 0;
     }
-    if (preview.largeValues() > 0
-        && !overwrite
-        && FeatureLevel.of(cluster.records()) < Request.CONDITIONAL_UPLOAD_LEVEL) {
-      throw new InvalidInputException(
-          "cannot restore large values safely: the cluster is below feature level "
-              + Request.CONDITIONAL_UPLOAD_LEVEL
-              + ", so the undo could overwrite a concurrent write; raise the feature level, or"
-              + " use --overwrite");
-    } else if (!yes && !terminal.isConfirmed()) {
+    if (!yes && !terminal.isConfirmed()) {
       terminal.print("Nothing was changed.");
       return 1;
     }

@@ -21,8 +21,11 @@ public final class FeatureLevel {
   /** The highest level that this release supports. */
   public static final int NEWEST = Commands.VERSION;
 
-  /** The highest level that a client waits to learn. It asks for higher ones only on demand. */
-  public static final int NEWEST_FOR_CLIENTS = 3;
+  /**
+   * The level that all callers assume. A group rises to it by itself, regardless of holds and of
+   * absent members, and writes wait for that. Only stored logs and stores have lower levels.
+   */
+  public static final int FLOOR = 5;
 
   private FeatureLevel() {}
 

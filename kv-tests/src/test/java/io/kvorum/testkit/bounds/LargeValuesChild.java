@@ -8,7 +8,6 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
@@ -30,7 +29,6 @@ final class LargeValuesChild {
   /** Where the values go. */
   enum Way {
     BLOBS,
-    LOG,
     /** The control: into the heap. */
     ARRAYS
   }
@@ -53,7 +51,6 @@ final class LargeValuesChild {
             3,
             builder ->
                 builder
-                    .holdFeatureLevel(way == Way.LOG ? FeatureLevel.FIRST : FeatureLevel.NEWEST)
                     .checkpointEvery(CHECKPOINT_ENTRIES)
                     .storeOptions(StoreOptions.defaults().withMemoryBudget(MEMORY_BUDGET))
                     // The collector of a full heap pauses all three, and must not cause elections.

@@ -26,7 +26,6 @@ final class LargeValuesTest {
 
   private static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;
   private static final int VALUE_MEBIBYTES = DEEPER ? 1024 : 24;
-  private static final int LOGGED_MEBIBYTES = DEEPER ? 128 : 24;
   private static final int CONTROL_MEBIBYTES = DEEPER ? 64 : 40;
   private static final int BLOB_MEBIBYTES = 4;
   private static final int HEAP_MEBIBYTES = DEEPER ? 448 : 176;
@@ -44,13 +43,6 @@ final class LargeValuesTest {
     assertThat(fullBlobs())
         .as("all values lie beside the log")
         .isEqualTo(LargeValuesChild.WRITERS * VALUE_MEBIBYTES / BLOB_MEBIBYTES);
-  }
-
-  @Test
-  void soTheyDoWhenTheValuesGoThroughTheLog() throws Exception {
-    End end = run(LOGGED_MEBIBYTES, Way.LOG);
-    assertThat(end.status()).as(end.output()).isZero();
-    assertThat(fullBlobs()).isZero();
   }
 
   @Test

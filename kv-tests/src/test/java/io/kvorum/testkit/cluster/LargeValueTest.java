@@ -14,7 +14,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.GeneratedValue;
@@ -37,8 +36,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Values that are written as streams, while replicas come and go, and what is left of them. */
 @Timeout(180)
@@ -53,18 +50,12 @@ final class LargeValueTest {
 
   @TempDir Path folder;
 
-  /* At the first level a stream goes through the log, later in blobs of 4 MiB. */
-  private LocalCluster startAt(int level) {
-    return LocalCluster.start(folder, 3, builder -> builder.holdFeatureLevel(level));
-  }
-
   /**
    * Each part is a write as others are: a new leader takes up what the old one has not answered.
    */
-  @ParameterizedTest
-  @ValueSource(ints = {FeatureLevel.FIRST, FeatureLevel.NEWEST})
-  void aLeaderThatStopsWhileAValueIsWrittenCostsNothing(int level) {
-    try (LocalCluster cluster = startAt(level)) {
+  @Test
+  void aLeaderThatStopsWhileAValueIsWrittenCostsNothing() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       String leader = cluster.awaitLeader().id();
       KvNode writer = cluster.node(leader.equals("n1") ? "n2" : "n1");
 
@@ -83,10 +74,9 @@ final class LargeValueTest {
   }
 
   /** And one that is moved away while it takes the parts, from the node that led. */
-  @ParameterizedTest
-  @ValueSource(ints = {FeatureLevel.FIRST, FeatureLevel.NEWEST})
-  void leadershipMovesWhileTheLeaderWritesAValue(int level) {
-    try (LocalCluster cluster = startAt(level)) {
+  @Test
+  void leadershipMovesWhileTheLeaderWritesAValue() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       KvNode leader = cluster.awaitLeader();
       String next = cluster.awaitFollower().id();
 
@@ -105,10 +95,9 @@ final class LargeValueTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {FeatureLevel.FIRST, FeatureLevel.NEWEST})
-  void aReplicaThatRestartsWhileAValueIsWrittenHoldsItWhole(int level) {
-    try (LocalCluster cluster = startAt(level)) {
+  @Test
+  void aReplicaThatRestartsWhileAValueIsWrittenHoldsItWhole() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       String restarted = cluster.awaitFollower().id();
 
       Commit commit =

@@ -12,10 +12,8 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ContinuousBackup;
@@ -31,8 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,8 +36,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The bytes of large values lie beside the log, on each replica, and find their way there. */
 @Timeout(180)
@@ -80,28 +74,6 @@ final class PartedValueTest {
       for (ReplicaCheck.Part part : ReplicaCheck.check(folder.resolve(id))) {
         assertThat(part.report().problems()).isEmpty();
       }
-    }
-  }
-
-  /** The hold keeps the cluster at the level of a new one, until n1 starts alone. */
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aStreamThatBeginsBeforeTheOtherNodeStartsBypassesTheLog(boolean isOfClient) {
-    AtomicInteger hold = new AtomicInteger(FeatureLevel.FIRST);
-    try (LocalCluster cluster =
-            LocalCluster.start(folder, 2, builder -> builder.holdFeatureLevel(hold.get()));
-        KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
-      client.kv().withTimeout(Duration.ofSeconds(60)).delete(KEY);
-      cluster.ids().forEach(cluster::stop);
-      hold.set(FeatureLevel.NEWEST);
-      KvNode first = cluster.start("n1");
-      ReplicatedKv kv = (isOfClient ? client.kv() : first.kv()).withTimeout(Duration.ofSeconds(60));
-      CompletableFuture<Commit> write =
-          CompletableFuture.supplyAsync(
-              () -> kv.putStream(KEY, VALUE.stream()), task -> new Thread(task).start());
-      await().during(Duration.ofSeconds(3)).until(() -> !write.isDone());
-      expect(cluster.start("n2"), write.join());
-      assertThat(parts("n1")).hasSize(PARTS);
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +12,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.FreePorts;
@@ -153,7 +155,7 @@ final class RollingUpgradeTest {
   /* The steps of docs/reference/upgrading.md. */
   @ParameterizedTest
   @Tag("gate")
-  @ValueSource(ints = {5})
+  @ValueSource(ints = {2, 5})
   void aClusterUnderLoadIsUpgradedAndRolledBack(int level) throws Exception {
     heldLevel = level;
     startGroups();
@@ -180,6 +182,19 @@ final class RollingUpgradeTest {
     assertThat(kv("status")).contains("feature_level: 5", "group.a: voters n1 n2 n3");
     String unused = kv("put", "z-kv", "by kv", "--sharded");
     assertThat(kv("scan", "--prefix", "z-", "--sharded")).contains("z-client", "by kv");
+  }
+
+  @Test
+  void aClientTellsThatTheNodesMustBeUpgradedFirst() {
+    heldLevel = 2;
+    startAll();
+    awaitLevels("n1", 2);
+    try (KvorumClient client = UpgradedReplica.client(seeds(), folder)) {
+      assertThat(client.kv().get(new byte[1])).isNull();
+      assertThatThrownBy(() -> client.kv().withTimeout(Duration.ofSeconds(10)).delete(new byte[1]))
+          .isInstanceOf(UpgradeIncompleteException.class)
+          .hasMessageContaining("holds level 2; upgrade the nodes");
+    }
   }
 
   private String kv(String... command) throws IOException, InterruptedException {

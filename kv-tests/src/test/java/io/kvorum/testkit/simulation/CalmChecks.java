@@ -42,12 +42,8 @@ final class CalmChecks {
     this.load = load;
   }
 
-  /**
-   * The checks of this seed, which run side by side.
-   *
-   * @param isOfNewestLevel whether the oldest of conflicting transactions must commit
-   */
-  List<Consumer<Session>> draw(boolean isOfNewestLevel) {
+  /** The checks of this seed, which run side by side. */
+  List<Consumer<Session>> draw() {
     List<Consumer<Session>> checks = new ArrayList<>();
     if (load.limits.refuseSmallWrites()) {
       return checks;
@@ -56,7 +52,7 @@ final class CalmChecks {
       checks.add(session -> outlastLease(session, session.kv(), "log"));
       checks.add(session -> outlastLease(session, Decorated.of(session.kv()), "transactions"));
     }
-    if (isOfNewestLevel && load.random.nextBoolean()) {
+    if (load.random.nextBoolean()) {
       boolean keepsSnapshots = load.limits.retention().toSeconds() > 1;
       long thinks = load.oneOf(20, 60, keepsSnapshots ? 1_200 : 60) * MILLI;
       slowTransactions = thinks < SECOND ? 3 : 1;

@@ -57,7 +57,7 @@ final class GroupChanges {
     this.cluster = new Deployment(shape, new SimNetwork(kernel));
     this.operator = new Operator(cluster);
     this.clients = new Clients(cluster, cluster.callers);
-    this.load = new Load(kernel, cluster.callers, cluster.limits, () -> false);
+    this.load = new Load(kernel, cluster.callers, cluster.limits);
     this.sleepers = new Sleepers(load);
     this.rosters = new Rosters(load);
   }

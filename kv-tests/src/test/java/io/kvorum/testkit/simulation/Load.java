@@ -63,8 +63,6 @@ final class Load {
   /** The leases on a wrapper, and those too short for the margin that a small step needs. */
   final Set<Lease> exposedLeases = new HashSet<>();
 
-  private final BooleanSupplier isAtOldLevel;
-
   /** Whether the seed has only one workload. */
   final boolean isAlone;
 
@@ -88,11 +86,11 @@ final class Load {
   private int visitors;
   private int visitorNames;
 
-  Load(Kernel kernel, Callers callers, Limits limits, BooleanSupplier isAtOldLevel) {
+  Load(Kernel kernel, Callers callers, Limits limits) {
     this.kernel = kernel;
     this.callers = callers;
     this.limits = limits;
-    this.isAtOldLevel = isAtOldLevel;
+
     random = new Random(kernel.random().nextLong());
     maySplitAnywhere =
         random.nextInt(5) == 0 && !Registers.class.getSimpleName().equals(Mix.CHOSEN);
@@ -104,7 +102,7 @@ final class Load {
           mayLoseOldVersions();
           earlyExpiriesUntil = kernel.nanos() + SETTLING_NANOS;
         });
-    starvation = new Starvation(kernel, isAtOldLevel);
+    starvation = new Starvation(kernel);
     promises = new Promises(this);
     readBacks = new ReadBacks(this);
     isAlone = random.nextInt(8) == 0 || Mix.CHOSEN != null;
@@ -163,10 +161,10 @@ final class Load {
   }
 
   /** Checks some of the contract's promises, and some {@link CalmChecks}. Waits for that. */
-  void checkPromises(boolean isOfNewestLevel) {
+  void checkPromises() {
     List<Consumer<Session>> checks = new ArrayList<>(promises.inTurn(false));
     checks.addAll(promises.refusals());
-    checks.addAll(new CalmChecks(this).draw(isOfNewestLevel));
+    checks.addAll(new CalmChecks(this).draw());
     checkSideBySide(checks);
   }
 
@@ -326,7 +324,7 @@ final class Load {
 
   /** Whether one of the exceptions in {@code clocks.md} applies to the locks of this lease. */
   boolean isExposedToSteps(Lease lease) {
-    return exposedLeases.contains(lease) || maySplitAnywhere || isAtOldLevel.getAsBoolean();
+    return exposedLeases.contains(lease) || maySplitAnywhere;
   }
 
   /** Whether log time has lately lagged, so that an exposed lock may end early. */

@@ -7,7 +7,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Routes;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
@@ -82,7 +81,6 @@ final class Operator {
     add("balance", balances, Operator::balance);
     add("split", shape.groups() > 0, node -> node.groups().split(anyKey()));
     add("drain", shape.nodes() > shape.replicas() && shape.isPlaced(), this::drain);
-    add("raising the feature level", deployment.holdsLevel, this::raiseLevel);
     kernel.expect("procedure: " + RETIREMENT);
   }
 
@@ -91,11 +89,6 @@ final class Operator {
     if (applies) {
       procedures.add(new Procedure(name, steps));
     }
-  }
-
-  private void raiseLevel(KvNode node) {
-    node.cluster().raiseFeatureLevel(FeatureLevel.NEWEST, TIMEOUT);
-    deployment.hasRaisedLevel = true;
   }
 
   /** Starts the cluster, and gives it its groups and routes. */

@@ -52,12 +52,10 @@ final class Scenario {
     this.random = kernel.random();
     this.deployment =
         new Deployment(Shape.draw(random), Limits.draw(random), new SimNetwork(kernel));
-    deployment.holdsLevel = random.nextInt(4) == 0;
-    deployment.heldLevel -= random.nextInt(2);
     deployment.localReadsPercent = List.of(0, 70, 100).get(random.nextInt(3));
     deployment.driftPerMille = List.of(0, 10).get(random.nextInt(2));
     this.clients = new Clients(deployment, deployment.callers);
-    this.load = new Load(kernel, deployment.callers, deployment.limits, deployment::isAtOldLevel);
+    this.load = new Load(kernel, deployment.callers, deployment.limits);
     this.operator = new Operator(deployment, load.splitKeys(), load.maySplitAnywhere);
     this.faults =
         new Faults(
@@ -81,8 +79,6 @@ final class Scenario {
         deployment.shape
             + ", "
             + deployment.limits
-            + ", level="
-            + (deployment.holdsLevel ? deployment.heldLevel : "newest")
             + ", localReads="
             + deployment.localReadsPercent
             + "%");
@@ -100,7 +96,7 @@ final class Scenario {
     kernel.sleep(SECONDS.toNanos(1));
     load.quiet(true);
     load.start();
-    load.checkPromises(!deployment.holdsLevel);
+    load.checkPromises();
     long quietUntil =
         kernel.nanos()
             + MILLISECONDS.toNanos(random.nextInt(random.nextInt(4) == 0 ? 10_000 : 2_000));

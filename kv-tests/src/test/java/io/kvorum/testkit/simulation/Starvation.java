@@ -5,11 +5,10 @@ import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 
 /**
  * Knows when a transaction may keep losing without any fault: against plain writes, which pass
- * every reservation, and at the previous feature level, which has few reservations or none.
+ * every reservation.
  *
  * <p>A transaction belongs to the call in whose thread it began, and its losses excuse only that
  * call. A transaction that began in another thread, such as after a change of routes, may serve any
@@ -21,12 +20,9 @@ final class Starvation {
 
   private final List<Call> open = new ArrayList<>();
 
-  Starvation(Kernel kernel, BooleanSupplier isAtOldLevel) {
+  Starvation(Kernel kernel) {
     kernel.countCalls("load: a transaction begins", "TransactionCall.start", this::began);
-    kernel.countCalls(
-        "load: a transaction loses a run",
-        "TransactionCall.again",
-        transaction -> lost(transaction, isAtOldLevel.getAsBoolean()));
+    kernel.countCalls("load: a transaction loses a run", "TransactionCall.again", this::lost);
     kernel.countCalls(RESERVED_LOSS, "CallPriority.isReservedInVain");
     kernel.onCount(
         RESERVED_LOSS, () -> ofThisProcess().forEach(call -> call.sawReservedLoss = true));
@@ -47,12 +43,11 @@ final class Starvation {
     }
   }
 
-  private void lost(Object transaction, boolean isAtOldLevel) {
+  private void lost(Object transaction) {
     List<Call> owners =
         open.stream().filter(call -> call.transactions.contains(transaction)).toList();
     for (Call call : owners.isEmpty() ? ofThisProcess() : owners) {
       call.hasLost = true;
-      call.hasLostAtOldLevel |= isAtOldLevel;
     }
   }
 
@@ -67,7 +62,6 @@ final class Starvation {
     private final Thread thread = Thread.currentThread();
     private final List<Object> transactions = new ArrayList<>();
     private boolean hasLost;
-    private boolean hasLostAtOldLevel;
     private boolean sawReservedLoss; // in its process: a reservation does not know its call
 
     private Call(SimProcess process) {
@@ -75,7 +69,7 @@ final class Starvation {
     }
 
     boolean isExcused(boolean meetsPlainWrites) {
-      return hasLostAtOldLevel || (meetsPlainWrites && hasLost && sawReservedLoss);
+      return meetsPlainWrites && hasLost && sawReservedLoss;
     }
 
     void end() {

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
@@ -15,17 +16,22 @@ import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -57,6 +63,8 @@ class StoredDataTest {
   /** The entries that end with the lease of a killed process, and those that this test writes. */
   private static final Pattern PASSING =
       Pattern.compile("^(kvorum\\.lock/|services/|today/)|^\\w+/(live|build)/");
+
+  private static final byte[] MOMENT = "moment".getBytes(UTF_8);
 
   @TempDir Path folder;
 
@@ -159,6 +167,63 @@ class StoredDataTest {
     }
   }
 
+  /** The backups lack the last commit of a replica of level 2, which had no history. */
+  @ParameterizedTest
+  @CsvSource({
+    "restored today",
+    "restored by 0.4",
+    "crash before the fork",
+    "crash without a log",
+    "crash after the fork"
+  })
+  void aRestoreOfLevelTwoBeginsAHistory(String how) throws Exception {
+    try (StoredRelease stored =
+        new StoredRelease("0.4", folder, "restored", "held-backups", "held-lost")) {
+      Path dir = folder.resolve("restored");
+      String note = Files.readString(dir.resolve("RESTORED"));
+      switch (how) {
+        case "restored today" -> DurableFiles.deleteTree(dir);
+        case "crash without a log" ->
+            DurableFiles.deleteTree(DurableFiles.list(dir.resolve("raft")).get(0));
+        case "crash after the fork" -> stored.start("restored").close();
+        default -> {}
+      }
+      if (how.startsWith("crash")) {
+        stored.close();
+        Files.writeString(dir.resolve("FORKING"), note);
+      }
+      ReplicatedKv kv =
+          (Files.exists(dir) ? stored.start("restored") : stored.restore("held-backups")).kv();
+      kv.put("today".getBytes(UTF_8), MOMENT);
+      assertThat(kv.get(MOMENT)).asString(UTF_8).isEqualTo("kept");
+      long lost = Long.parseLong(Files.readString(folder.resolve("held-lost")));
+      assertThatThrownBy(() -> kv.get(MOMENT, ReadOptions.at(lost)))
+          .isInstanceOf(ReadTimestampCompactedException.class)
+          .hasMessageContaining("another history");
+      assertThat(dir).isDirectoryNotContaining("glob:**/{RESTORED,FORKING}");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.2, closed, backups", "0.4, held, held-backups"})
+  void backupsWithKeptCommitsOfVersionOneGoOn(String version, String name, String backups)
+      throws Exception {
+    try (StoredRelease stored = new StoredRelease(version, folder, name, backups)) {
+      KvNode node = stored.start(name);
+      try (ClusterBackup unused = node.keepClusterBackups(folder.resolve(backups), CENTURY)) {
+        long today = node.kv().put(MOMENT, MOMENT).timestamp();
+        await()
+            .until(
+                () ->
+                    BackupFolder.verify(folder.resolve(backups)).spans().stream()
+                        .anyMatch(span -> span.last() >= today));
+      }
+      stored.close();
+      assertThat(BackupFolder.verify(folder.resolve(backups)).problems()).isEmpty();
+      assertThat(stored.restore(backups).kv().get(MOMENT)).isEqualTo(MOMENT);
+    }
+  }
+
   record Person(
       String id, String email, String city, BigDecimal debt, LocalDate born, Instant seen) {}
 
@@ -201,10 +266,7 @@ class StoredDataTest {
     assertThat(content(stores)).isEqualTo(content);
 
     ReplicatedKv kv = stores.get(stores.size() - 1);
-    await().until(() -> node.featureLevel() == 5);
-    for (KvGroup group : node.groups().all().values()) {
-      await().until(() -> group.featureLevel() == 5);
-    }
+
     assertThat(kv.counter("today/starts").increment()).isEqualTo(start);
     KvMap<String, Long> tokens = kv.map("today/tokens/", Codec.utf8(), Codec.int64());
     try (Lease lease = Lease.open(kv, PATIENCE);

@@ -29,12 +29,13 @@ final class StoredRelease implements AutoCloseable {
   private final Path folder;
   private final List<CompletableFuture<KvNode>> starts = new ArrayList<>();
 
-  /** Unpacks this entry of the release's archive into the folder. */
-  StoredRelease(String version, Path folder, String entry) throws InterruptedException {
+  /** Unpacks these entries of the release's archive into the folder. */
+  StoredRelease(String version, Path folder, String... entries) throws InterruptedException {
     this.version = version;
     this.folder = folder;
     Path archive = ARCHIVES.resolve(version + ".tar.xz").toAbsolutePath();
-    List<String> command = List.of("tar", "-xJmf", archive.toString(), "./" + entry);
+    List<String> command = new ArrayList<>(List.of("tar", "-xJmf", archive.toString()));
+    List.of(entries).forEach(entry -> command.add("./" + entry));
     try {
       Process tar = new ProcessBuilder(command).directory(folder.toFile()).start();
       assertThat(tar.waitFor()).as("the exit code of %s", command).isZero();

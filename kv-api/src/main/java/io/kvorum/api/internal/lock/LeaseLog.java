@@ -27,10 +27,8 @@ public interface LeaseLog {
   String owner();
 
   /**
-   * The group whose state machine can keep these keys for a lease. Null if there is none: a member
-   * runs an earlier release, or the keys lie in several groups.
-   *
-   * @throws io.kvorum.api.UnavailableException if that is not known yet
+   * The group whose state machine can keep these keys for a lease. Null if they lie in several
+   * groups.
    */
   @Nullable String groupOf(KeyRange keys);
 

@@ -29,7 +29,6 @@ final class Unloading implements KeySpace.Visitor {
   private long ofLibrary;
   private long announced;
   private long madeLasting;
-  private boolean lacksExpiries;
 
   /**
    * @param withoutLarge whether large values are left out; they are refused otherwise
@@ -64,14 +63,10 @@ final class Unloading implements KeySpace.Visitor {
   private @Nullable Instant expiry(long expireAt) {
     if (!withExpiries) {
       madeLasting += expireAt > 0 ? 1 : 0;
-      lacksExpiries |= expireAt < 0;
+
       return null;
     }
-    if (expireAt < 0) {
-      throw new KvException(
-          "cannot export expiry times: the member runs version 0.2.0, which does not"
-              + " report them; upgrade the member, or stop it and use --dir");
-    }
+
     return expireAt == 0 ? null : Instant.ofEpochMilli(LogTime.millisOf(expireAt));
   }
 
@@ -106,9 +101,7 @@ final class Unloading implements KeySpace.Visitor {
               + " entries expire, but will not once they are imported; --with-expiries keeps"
               + " their times");
     }
-    if (lacksExpiries) {
-      all.add("the member runs version 0.2.0 and tells no expiries; no imported entry will expire");
-    }
+
     return all;
   }
 

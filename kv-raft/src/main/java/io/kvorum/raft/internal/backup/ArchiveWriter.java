@@ -106,14 +106,9 @@ final class ArchiveWriter implements AutoCloseable {
       write(folder, earlier, run);
     }
     this.writer =
-        open != null && open.end().version() >= version()
-            ? new LogFile.Writer(open.file(), open.end().version(), open.end().bytes())
-            : LogFile.at(folder, last).create(version());
-  }
-
-  /* A group without a history is below feature level 3, and may be rolled back to release 0.2. */
-  private int version() {
-    return run.history().isNone() ? LogFile.FIRST_VERSION : LogFile.VERSION;
+        open != null && open.end().version() == LogFile.VERSION
+            ? new LogFile.Writer(open.file(), open.end().bytes())
+            : LogFile.at(folder, last).create();
   }
 
   /** Begins a run after a backup. */
@@ -203,9 +198,6 @@ final class ArchiveWriter implements AutoCloseable {
         writer.sync();
       }
       note(!isInBucket || !history.equals(noted.history()) || unnotedBytes > LogObject.FULL_BYTES);
-      if (writer.version() < version()) {
-        beginFile();
-      }
     }
   }
 
@@ -226,7 +218,7 @@ final class ArchiveWriter implements AutoCloseable {
       need(writer.file().path());
     }
     unnotedBytes += writer.bytes();
-    writer = LogFile.at(folder, last).create(version());
+    writer = LogFile.at(folder, last).create();
   }
 
   private static void write(Path folder, List<LogRun> earlier, LogRun run) throws IOException {

@@ -15,7 +15,6 @@ import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.backup.format.BackupBlobs;
@@ -99,10 +98,6 @@ public final class BackupSource implements LogSource {
     this.blobs = blobs;
     this.readers = readers;
     this.ticker = ticker;
-  }
-
-  int featureLevel() {
-    return FeatureLevel.of(store);
   }
 
   boolean isSharded() {

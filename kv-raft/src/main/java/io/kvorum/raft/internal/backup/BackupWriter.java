@@ -131,7 +131,7 @@ final class BackupWriter implements CheckpointExport.Note {
     }
   }
 
-  /* The history is read from the copy: the replica may be remote, and of an older release. */
+  /* The history is read from the copy: the replica may be remote. */
   private HistoryName inspect(StoredRecords records) throws IOException {
     verifyTables(records);
     byte[] timestamps = records.get(StoreKeys.timestamps());

@@ -347,10 +347,8 @@ public final class GroupsArchiver extends GroupsBackup {
     findOmitted(point);
     progress.step();
     try {
-      boolean mayPage =
-          groups.first() instanceof Backups own
-              && own.source().featureLevel() >= RestorePoints.PAGES_LEVEL;
-      RestorePoints.add(folder, point, omitted, mayPage, scheduler);
+
+      RestorePoints.add(folder, point, omitted, scheduler);
     } finally {
       progress.pause();
     }

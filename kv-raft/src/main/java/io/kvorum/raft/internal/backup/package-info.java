@@ -53,9 +53,8 @@
  * entry without one. Indexes rise by one. A file continues where the previous file ends, and then
  * its name says that position. A run must reach its noted end. Beyond that, entries count up to the
  * first that fails its checksum: the writer was stopped there. Version 1 lacks the first crc of an
- * entry. Version 1 is written below feature level 3, because release 0.2 reads no other. That
- * release continues such a file without noting its end, so changed bytes behind the noted end count
- * as damage there.
+ * entry. Version 1 is only read. Release 0.2 has continued such a file without noting its end, so
+ * changed bytes behind the noted end count as damage there.
  *
  * <p><b>Who may write.</b> The newest history in the notes owns the folder, unless {@code OWNER}
  * names another. A history with the same first id takes the folder over if it began after the last

@@ -30,7 +30,6 @@ import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.fsm.interpret.ReadKeys;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupReads.Scan;
@@ -117,11 +116,6 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   public long delayedByHoldersNanos() {
     return router.observation().counts().reads().delayedByHoldersNanos();
-  }
-
-  @Override
-  public List<String> nodesWithoutTableFormat(int format) {
-    return router.group().writes().nodesWithoutTableFormat(format, deadline());
   }
 
   @Override
@@ -355,7 +349,6 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   /**
    * As {@link #putStream(byte[], InputStream, long)}, unless another write of the key comes first.
-   * Needs {@link Request#CONDITIONAL_UPLOAD_LEVEL}.
    *
    * @param put the key and its expiry; its value is ignored
    * @param unchangedSince gives a timestamp at which the caller has read the key, or throws. It is

@@ -133,11 +133,8 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
         : way.apply(deadline);
   }
 
-  /* A client asks for the level anyway, and the answer tells whether the store is sharded. */
   @Override
   public void checkOwns(byte[] key, Deadline deadline) {
-    if (!group.isLocal()) {
-      group.writes().askLevel(deadline);
-    }
+    group.awaitReport(deadline);
   }
 }

@@ -34,11 +34,8 @@ final class StoreLeases implements LeaseLog {
   @Override
   public @Nullable String groupOf(KeyRange keys) {
     router.group().lifecycle().checkQuietly();
-    Routing routing = router.routes().current();
-    List<String> holders = routing.groupsOf(keys);
-    return holders.size() == 1 && routing.writesOf(holders.get(0)).keepsLeases()
-        ? holders.get(0)
-        : null;
+    List<String> holders = router.routes().current().groupsOf(keys);
+    return holders.size() == 1 ? holders.get(0) : null;
   }
 
   @Override

@@ -71,19 +71,18 @@ final class UpdateCall {
     List<Mutation> keys = new ArrayList<>(mutations);
     updates.forEach(update -> keys.add(new Mutation.Delete(update.key())));
     Routing.Target target = routing.soleTarget(keys);
-    return target != null && suits(target.writes()) ? target : null;
+    return target != null && suitsLog() ? target : null;
   }
 
   List<Update> updates() {
     return updates;
   }
 
-  /** Whether the log of this group can apply the write. If not, the write must be a transaction. */
-  private boolean suits(GroupWrites writes) {
+  /** Whether a log can apply the write. If not, the write must be a transaction. */
+  private boolean suitsLog() {
     return !updates.isEmpty()
         && updates.size() <= InterpreterLimits.WRITE_UPDATES
-        && updates.stream().mapToLong(update -> update.expected().length).sum() <= EXPECTED_BYTES
-        && writes.appliesUpdates();
+        && updates.stream().mapToLong(update -> update.expected().length).sum() <= EXPECTED_BYTES;
   }
 
   GroupWrites.Submitted submit(GroupWrites writes, Deadline deadline) {

@@ -318,13 +318,11 @@ public final class ClusterMonitor implements AdditionalGroups {
     return nodes.stream().filter(view::hasAnswered).count() > nodes.size() / 2;
   }
 
-  /* An operator takes the next host away when this node is ready. Release 0.3 repairs no sooner. */
+  /* An operator takes the next host away when this node is ready.  */
   private boolean isRepairing(ClusterView view) {
     Layout layout = view.layout(view.catalog().groups().keySet());
-    String leader = layout.first().leader();
-    return (leader == null || view.replica(leader, Layout.FIRST).getVotersCount() > 0)
-        && !view.catalog().content().getPaused()
-        && Planner.obstacle(view, first).isEmpty()
+    return !view.catalog().content().getPaused()
+        && Planner.obstacle(view).isEmpty()
         && layout.all().stream()
             .filter(view::hasWorkingMajority)
             .anyMatch(group -> PlacementPlan.isRepairing(layout, group));

@@ -59,7 +59,6 @@ public final class ClusterView {
   private final SortedMap<String, String> members;
   private final PlacementCatalog catalog;
   private final SortedMap<String, NodeStatusProto> statuses = new TreeMap<>();
-  private final Set<String> old = new TreeSet<>(); // answer with a release that has no status
   private final Set<String> impersonated = new TreeSet<>(); // another node answers in their place
   private final SortedMap<String, List<Configuration>> configurations = new TreeMap<>();
   private final boolean hasNewNode;
@@ -84,9 +83,7 @@ public final class ClusterView {
       String node = answer.getKey();
       NodeStatusProto status =
           answer.getValue().answer().map(PeerAnswer.NodeStatus::status).orElse(null);
-      if (answer.getValue().isInvalid()) {
-        old.add(node);
-      } else if (status != null && isValid(status)) {
+      if (status != null && isValid(status)) {
         isAnyNew |= status.getIsNew();
         if (status.getId().isEmpty() || status.getId().equals(node)) {
           statuses.put(node, status);
@@ -154,7 +151,7 @@ public final class ClusterView {
 
   /** Whether a node runs. */
   public boolean hasAnswered(String node) {
-    return statuses.containsKey(node) || old.contains(node);
+    return statuses.containsKey(node);
   }
 
   /** The nodes that have listed their groups. */
@@ -243,9 +240,7 @@ public final class ClusterView {
         stranded.add(each.group());
       }
     }
-    if (old.isEmpty()) {
-      routed.stream().filter(group -> named(group).isEmpty()).forEach(stranded::add);
-    }
+    routed.stream().filter(group -> named(group).isEmpty()).forEach(stranded::add);
     return stranded;
   }
 
@@ -289,7 +284,6 @@ public final class ClusterView {
         .map(
             newest ->
                 leader(name, newest.members().keySet())
-                    .filter(leader -> !old.contains(leader))
                     .map(leader -> Configuration.of(name, replica(leader, name)))
                     .orElse(newest));
   }
@@ -301,12 +295,10 @@ public final class ClusterView {
         .orElse(placed(name).getVotersMap());
   }
 
-  /* This node's own log may name the voters of long ago. Earlier releases do not report theirs. */
+  /* This node's own log may name the voters of long ago.  */
   private Map<String, String> findFirstVoters() {
-    String source =
-        leader(Layout.FIRST, members.keySet())
-            .filter(leader -> replica(leader, Layout.FIRST).getVotersCount() > 0)
-            .orElse(own.getId());
+    String source = leader(Layout.FIRST, members.keySet()).orElse(own.getId());
+
     return replica(source, Layout.FIRST).getVotersMap();
   }
 
@@ -314,26 +306,19 @@ public final class ClusterView {
     return catalog.content().getGroupsOrDefault(name, PlacementProto.Group.getDefaultInstance());
   }
 
-  /* A deposed leader may not know it yet. A release without a status is named by its followers. */
+  /* A deposed leader may not know it yet.  */
   private Optional<String> leader(String group, Set<String> nodes) {
     return nodes.stream()
         .filter(node -> replica(node, group).getLeads())
         .max(Comparator.comparingLong(node -> replica(node, group).getTerm()))
-        .filter(node -> !isDeposed(group, replica(node, group)))
-        .or(
-            () ->
-                nodes.stream()
-                    .map(node -> replica(node, group).getLeader())
-                    .filter(old::contains)
-                    .findFirst());
+        .filter(node -> !isDeposed(group, replica(node, group)));
   }
 
-  /* Release 0.3 reports no term. A replica may have failed before it has told anyone its term. */
+  /*  A replica may have failed before it has told anyone its term. */
   private boolean isDeposed(String group, ReplicaStatusProto leader) {
-    return leader.getTerm() > 0
-        && leader.getVotersMap().keySet().stream()
-            .map(voter -> replica(voter, group))
-            .anyMatch(voter -> !voter.hasFailure() && voter.getTerm() > leader.getTerm());
+    return leader.getVotersMap().keySet().stream()
+        .map(voter -> replica(voter, group))
+        .anyMatch(voter -> !voter.hasFailure() && voter.getTerm() > leader.getTerm());
   }
 
   // ---- groups ----------------------------------------------------------------------------------
@@ -367,8 +352,7 @@ public final class ClusterView {
     return new Layout.Group(
         name,
         voters,
-        select(
-            replicas, node -> replica(node, name).getCaughtUp() || (isFirst && old.contains(node))),
+        select(replicas, node -> replica(node, name).getCaughtUp()),
         leader(name, replicas).orElse(null),
         incoming.isEmpty() || voters.contains(incoming) ? null : incoming,
         new Layout.Faults(
@@ -432,8 +416,7 @@ public final class ClusterView {
       return statuses.containsKey(node)
           && !status(node).containsGroups(group.name())
           && !group.voters().contains(node);
-    } else if (replica(leader, group.name()).getVotersCount() == 0) { // of an earlier release
-      return replica(own.getId(), group.name()).getCaughtUp();
+
     } else if (replica(leader, group.name()).getEarlierVotersList().contains(node)) {
       return false; // a change of the members may still need it
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster;
 
-import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.placement.PlacementPlan;
@@ -10,7 +8,6 @@ import io.kvorum.raft.internal.cluster.placement.Step;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
-import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
@@ -27,33 +24,30 @@ import java.util.TreeSet;
 final class Planner {
 
   private final Scheduler scheduler;
-  private final Replica first;
   private final Sharding sharding;
   private final ClusterMonitor monitor;
   private final FailureHistory history = new FailureHistory();
 
-  Planner(Scheduler scheduler, Replica first, Sharding sharding, ClusterMonitor monitor) {
+  Planner(Scheduler scheduler, Sharding sharding, ClusterMonitor monitor) {
     this.scheduler = scheduler;
-    this.first = first;
+
     this.sharding = sharding;
     this.monitor = monitor;
   }
 
   /** Why the cluster cannot place replicas yet; empty if it can. */
-  static Optional<String> obstacle(ClusterView view, Replica first) {
+  static Optional<String> obstacle(ClusterView view) {
     if (!view.dissenters().isEmpty()) {
       int replicas = view.wanted(view.group(Layout.FIRST));
       return Optional.of(view.dissenters() + " do not run with replicas(" + replicas + ")");
     }
-    return FeatureLevel.of(first.state().store()) < Request.PLACEMENT_LEVEL
-        ? Optional.of("not all members are upgraded, or the feature level is held")
-        : Optional.empty();
+    return Optional.empty();
   }
 
   /** The steps to take now. The catalog has them on return, and the status describes them. */
   List<Step> plan(ClusterView view, Deadline deadline) {
     Layout layout = history.observe(view, scheduler.nanos());
-    Optional<String> obstacle = obstacle(view, first);
+    Optional<String> obstacle = obstacle(view);
     if (obstacle.isPresent()) {
       monitor.report("waiting: " + obstacle.get());
       return List.of();

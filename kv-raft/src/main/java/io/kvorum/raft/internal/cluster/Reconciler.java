@@ -93,7 +93,7 @@ public final class Reconciler {
     this.monitor = monitor;
     this.replicaCalls = replicaCalls;
     this.leaders = leaders;
-    this.planner = new Planner(scheduler, first, sharding, monitor);
+    this.planner = new Planner(scheduler, sharding, monitor);
     this.rounds = scheduler.worker(this::round);
     this.leaderMoves = new LeaderMoves(context.settings().electionMax(), scheduler);
     this.routesFollowedAt = scheduler.nanos();
@@ -229,7 +229,7 @@ public final class Reconciler {
     }
   }
 
-  /** Release 0.2 let other nodes make a second group of a name, which was never told of routes. */
+  /** Needed for a group directory of 0.2, whose nodes could make a second group of one name. */
   public static boolean wasNeverRouted(HostedReplica hosted) {
     return hosted.failure().isEmpty()
         && hosted.replica().hasTakenPart()

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The caller of an action, for the audit log.
  *
- * @param caller as the caller describes itself; nothing proves it. Empty for releases before 0.5
+ * @param caller as the caller describes itself; nothing proves it
  * @param peer the connection that the call came by; null in the caller's own process
  */
 public record Origin(String caller, @Nullable PeerIdentity peer) {

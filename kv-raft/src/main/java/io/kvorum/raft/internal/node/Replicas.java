@@ -435,7 +435,7 @@ public final class Replicas {
     Closer opened = new Closer();
     try {
       GroupLevel.Limit limit = new GroupLevel.Limit.Follow(first.level());
-      DeferredFork.finish(settings, limit.level());
+      DeferredFork.finish(settings);
       Replica replica =
           Replica.open(
               context.forGroup(settings, opened),

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The fields that Kvorum adds to the header of a Ratis request. They are protobuf fields that Ratis
- * does not know, so Ratis and older releases skip them.
+ * does not know, so Ratis skips them.
  */
 public final class SenderFields {
 

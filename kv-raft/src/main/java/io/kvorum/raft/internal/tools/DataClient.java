@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tools;
 
-import io.kvorum.api.Commit;
-import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreReader;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The calls of a command to a {@link RemoteCluster}, and to one replica in it. Thread-safe. */
@@ -60,10 +56,6 @@ public final class DataClient implements AutoCloseable {
 
   public Map<String, String> replicaStatus() {
     return replica.status();
-  }
-
-  public CompletableFuture<Commit> writeAtReplica(List<Mutation> mutations) {
-    return replica.write(mutations);
   }
 
   @Override

@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.zip.CRC32C;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -61,12 +63,12 @@ class BackupFormatProperties {
 
   @Property(tries = 20)
   void aLogFileTellsACutFromAChange(@ForAll long seed, @ForAll boolean isFirst) throws IOException {
-    int version = isFirst ? LogFile.FIRST_VERSION : LogFile.VERSION;
+
     Random random = new Random(seed);
     LogPosition position = new LogPosition(1 + random.nextInt(9), random.nextInt(1000));
     LogFile file = LogFile.at(folder, position);
     NavigableMap<Long, LogReplay.Entry> byEnd = new TreeMap<>();
-    try (LogFile.Writer writer = file.create(version)) {
+    try (LogFile.Writer writer = file.create()) {
       for (int i = random.nextInt(6); i >= 0; i--) {
         position = new LogPosition(position.term() + random.nextInt(2), position.index() + 1);
         byte[] command = new byte[random.nextInt(20)];
@@ -78,7 +80,10 @@ class BackupFormatProperties {
         byEnd.put(writer.bytes(), entry);
       }
     }
-    assertThatThrownBy(() -> file.create(version)).hasMessageContaining("is not overwritten");
+    assertThatThrownBy(() -> file.create()).hasMessageContaining("is not overwritten");
+    if (isFirst) {
+      rewriteAsVersionOne(file, byEnd);
+    }
     assertReads(file, byEnd.values(), false);
     byte[] whole = Files.readAllBytes(file.path());
     for (int i = 0; i < HARMS; i++) {
@@ -87,6 +92,24 @@ class BackupFormatProperties {
       Files.write(file.path(), isFlip ? flipped(whole, at, random) : Arrays.copyOf(whole, at));
       assertReads(file, byEnd.headMap((long) at, true).values(), isFlip);
     }
+  }
+
+  /* Version 1 has another head, and no checksum of an entry's first 20 bytes. */
+  private static void rewriteAsVersionOne(LogFile file, NavigableMap<Long, LogReplay.Entry> byEnd)
+      throws IOException {
+    byte[] two = Files.readAllBytes(file.path());
+    int head = 24;
+    two["KVLOG ".length()] = '1';
+    CRC32C crc = new CRC32C();
+    crc.update(two, 0, head);
+    ByteBuffer one = ByteBuffer.allocate(two.length).put(two, 0, head).putInt((int) crc.getValue());
+    int begin = one.position();
+    for (long end : List.copyOf(byEnd.keySet())) {
+      one.put(two, begin, 20).put(two, begin + 24, (int) end - begin - 24);
+      byEnd.put((long) one.position(), byEnd.remove(end));
+      begin = (int) end;
+    }
+    Files.write(file.path(), Arrays.copyOf(one.array(), one.position()));
   }
 
   private static void assertReads(
@@ -124,14 +147,14 @@ class BackupFormatProperties {
   @Example
   void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
     RestorePoint moment = new RestorePoint(LogTime.ofMillis(1000), 1, new TreeSet<>());
-    RestorePoints.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
+    RestorePoints.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
     String line = Files.readAllLines(RestorePoints.file(folder)).get(1);
     long whole = 3L << 30;
     try (RandomAccessFile file = new RandomAccessFile(RestorePoints.file(folder).toFile(), "rw")) {
       file.seek(whole - 1); // a hole, which takes no space
       file.write(("\n" + "a line without an end ".repeat(500)).getBytes(UTF_8));
 
-      RestorePoints.add(folder, moment, new TreeSet<>(), false, Scheduler.SYSTEM);
+      RestorePoints.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
 
       file.seek(whole);
       byte[] added = new byte[Math.toIntExact(file.length() - whole)];
@@ -148,7 +171,7 @@ class BackupFormatProperties {
       long ts = LogTime.ofMillis(i * 1000L + random.nextInt(1000));
       written.add(
           new RestorePoint(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
-      RestorePoints.add(folder, written.get(i - 1), new TreeSet<>(), false, Scheduler.SYSTEM);
+      RestorePoints.add(folder, written.get(i - 1), new TreeSet<>(), Scheduler.SYSTEM);
     }
     assertThat(new RestorePoints(folder).all()).isEqualTo(written);
     assertEachHarmIsRefused(

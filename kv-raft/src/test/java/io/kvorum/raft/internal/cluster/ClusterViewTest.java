@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,8 +19,7 @@ final class ClusterViewTest {
 
   @Test
   void theNewestMembersCount() {
-    ClusterView view =
-        ofFacts(Map.of("n1", hosts("a", THREE), "n2", hosts("a", "9 n2=h:2,n3=h:3")));
+    ClusterView view = viewOf(Map.of("n1", hosts("a", THREE), "n2", hosts("a", "9 n2=h:2,n3=h:3")));
     assertThat(view.groupsOf("n1")).isEmpty();
     assertThat(view.groupsOf("n3"))
         .extracting(ClusterView.Configuration::index)
@@ -29,12 +28,11 @@ final class ClusterViewTest {
 
   @Test
   void aGroupWithoutAMajorityThatAnswersIsStranded() {
-    ClusterView one = ofFacts(Map.of("n1", hosts("a", THREE)));
+    ClusterView one = viewOf(Map.of("n1", hosts("a", THREE)));
     assertThat(one.strandedWithout("n3", List.of("a", "unheard"))).containsExactly("a", "unheard");
 
-    PeerAnswer old = new PeerAnswer.Refused(Refusal.INVALID, "unknown kind");
-    ClusterView two = ofFacts(Map.of("n1", hosts("a", THREE), "n2", old));
-    assertThat(two.strandedWithout("n3", List.of("a", "unheard"))).isEmpty();
+    ClusterView two = viewOf(Map.of("n1", hosts("a", THREE), "n2", hosts("a", THREE)));
+    assertThat(two.strandedWithout("n3", List.of("a"))).isEmpty();
   }
 
   @Test
@@ -60,46 +58,15 @@ final class ClusterViewTest {
 
   @Test
   void aNodeThatStartsOrCannotBeUnderstoodIsSilent() {
-    assertThat(ofFacts(Map.of("n1", hosts("a", THREE))).hasAnswered("n1")).isTrue();
+    assertThat(viewOf(Map.of("n1", hosts("a", THREE))).hasAnswered("n1")).isTrue();
     for (PeerAnswer answer :
         List.of(
             new PeerAnswer.NodeStatus(Map.of()),
-            new PeerAnswer.NodeStatus(Map.of("cluster", "other")),
+            new PeerAnswer.NodeStatus(NodeStatusProto.newBuilder().setCluster("other").build()),
             hosts("../a", THREE),
-            hosts("a", ""),
-            hosts("a", "n1=h:1"),
-            hosts("a", "4 n1=h"),
-            hosts("a", "x n1=h:1"))) {
-      assertThat(ofFacts(Map.of("n1", answer)).hasAnswered("n1")).as("%s", answer).isFalse();
+            hosts("a", "4 n1=h"))) {
+      assertThat(viewOf(Map.of("n1", answer)).hasAnswered("n1")).as("%s", answer).isFalse();
     }
-  }
-
-  @Test
-  void release03GetsItsFactsAndIsUnderstood() {
-    Nodes nodes = new Nodes(3).group("a", "n1", "n1", "n2", "n3");
-    nodes.replica("n1", "a", replica -> replica.setMoving(true));
-    nodes.node("n1").setActivity("idle").setUnfit("slow").setDiskWaitMillis(7);
-    Map<String, String> facts =
-        Map.of(
-            "cluster",
-            "c",
-            "replicas",
-            "3",
-            "activity",
-            "idle",
-            "unfit",
-            "slow",
-            "disk-wait",
-            "7",
-            "group.a",
-            THREE,
-            "state.a",
-            "leads",
-            "moving.a",
-            "");
-    assertThat(new PeerAnswer.NodeStatus(nodes.node("n1").build()).facts()).isEqualTo(facts);
-    assertThat(new PeerAnswer.NodeStatus(new PeerAnswer.NodeStatus(facts).status()).facts())
-        .isEqualTo(facts);
   }
 
   @Test
@@ -111,12 +78,19 @@ final class ClusterViewTest {
     assertThat(new Nodes(3).stop("n3").view().isDisplaced("n3")).isFalse();
   }
 
-  private static ClusterView ofFacts(Map<String, PeerAnswer> answers) {
+  private static ClusterView viewOf(Map<String, PeerAnswer> answers) {
     NodeStatusProto own = NodeStatusProto.newBuilder().setCluster("c").setId("n9").build();
     return new ClusterView(own, new TreeMap<>(), PlacementCatalog.NONE, Nodes.responses(answers));
   }
 
   private static PeerAnswer hosts(String group, String voters) {
-    return new PeerAnswer.NodeStatus(Map.of("cluster", "c", "group." + group, voters));
+    String[] words = voters.split("[ ,=]", -1);
+    ReplicaStatusProto.Builder replica =
+        ReplicaStatusProto.newBuilder().setVotersIndex(Long.parseLong(words[0]));
+    for (int i = 1; i < words.length; i += 2) {
+      replica.putVoters(words[i], words[i + 1]);
+    }
+    return new PeerAnswer.NodeStatus(
+        NodeStatusProto.newBuilder().setCluster("c").putGroups(group, replica.build()).build());
   }
 }

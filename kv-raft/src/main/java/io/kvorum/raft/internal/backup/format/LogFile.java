@@ -33,7 +33,7 @@ public record LogFile(Path path, LogPosition begin) {
 
   public static final int VERSION = 2;
 
-  /** The only version that release 0.2 reads. */
+  /** Of the files that 0.2 has written, and 0.4 to 0.10 below feature level 3. */
   public static final int FIRST_VERSION = 1;
 
   public static final Comparator<LogFile> ORDER =
@@ -184,16 +184,16 @@ public record LogFile(Path path, LogPosition begin) {
   }
 
   /** Begins the file: on a disk durably on return, in a bucket with its first entries. */
-  public Writer create(int version) throws IOException {
+  public Writer create() throws IOException {
     Writer writer;
     if (BackupStorage.of(path) instanceof ObjectStorage bucket) {
-      writer = new Writer(this, version, 0, new LogObject(bucket, this));
+      writer = new Writer(this, 0, new LogObject(bucket, this));
     } else {
       checkEmpty();
-      writer = new Writer(this, version, 0);
+      writer = new Writer(this, 0);
     }
     try {
-      writer.append(head(version));
+      writer.append(head(VERSION));
       writer.sync();
       BackupStorage.of(path).sync(path.resolveSibling("."));
       return writer;
@@ -207,18 +207,17 @@ public record LogFile(Path path, LogPosition begin) {
   public static final class Writer implements AutoCloseable {
 
     private final LogFile file;
-    private final int version;
     private final FileAppender end;
     private long bytes;
 
     /** Continues a file on a disk after its last whole entry, which ends at this offset. */
-    public Writer(LogFile file, int version, long bytes) throws IOException {
-      this(file, version, bytes, DiskStorage.append(file.path(), bytes));
+    public Writer(LogFile file, long bytes) throws IOException {
+      this(file, bytes, DiskStorage.append(file.path(), bytes));
     }
 
-    private Writer(LogFile file, int version, long bytes, FileAppender end) {
+    private Writer(LogFile file, long bytes, FileAppender end) {
       this.file = file;
-      this.version = version;
+
       this.bytes = bytes;
       this.end = end;
     }
@@ -232,9 +231,7 @@ public record LogFile(Path path, LogPosition begin) {
       start.putLong(entry.position().term()).putLong(entry.position().index());
       ByteBuffer crc = ByteBuffer.allocate(CRC_BYTES);
       crc.putInt(crc(start.duplicate().flip(), content.duplicate())).flip();
-      if (version > FIRST_VERSION) {
-        start.putInt(crc(start.duplicate().flip()));
-      }
+      start.putInt(crc(start.duplicate().flip()));
       append(start.flip(), content, crc);
     }
 
@@ -247,10 +244,6 @@ public record LogFile(Path path, LogPosition begin) {
 
     public LogFile file() {
       return file;
-    }
-
-    public int version() {
-      return version;
     }
 
     /** The length of the file. */

@@ -46,9 +46,6 @@ import java.util.stream.Stream;
  */
 public final class RestorePoints {
 
-  /** Release 0.4 knows no pages, and would prune the backups that their restore points need. */
-  public static final int PAGES_LEVEL = 4;
-
   private static final int PAGE_LINES = 30;
   private static final String HEAD = "kvorum-moments 1\n";
   private static final String NO_GROUPS = "-";
@@ -250,18 +247,13 @@ public final class RestorePoints {
     return all.get(count - 1);
   }
 
-  /**
-   * Adds a restore point, durably on return.
-   *
-   * @param mayPage whether the store has reached {@link #PAGES_LEVEL}
-   */
-  public static void add(
-      Path folder, RestorePoint point, SortedSet<String> omitted, boolean mayPage, Ticker ticker)
+  /** Adds a restore point, durably on return. */
+  public static void add(Path folder, RestorePoint point, SortedSet<String> omitted, Ticker ticker)
       throws IOException {
     try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
       refuseLaterFormat(folder);
       if (BackupStorage.isBucket(folder)) {
-        addInBucket(folder, point, mayPage);
+        addInBucket(folder, point);
       } else {
         append(folder, point);
       }
@@ -279,12 +271,11 @@ public final class RestorePoints {
   }
 
   /* An object is replaced as a whole, so its older lines move to a page. */
-  private static void addInBucket(Path folder, RestorePoint point, boolean mayPage)
-      throws IOException {
+  private static void addInBucket(Path folder, RestorePoint point) throws IOException {
     BackupStorage storage = BackupStorage.of(folder);
     String found = NoteFile.text(file(folder)).orElse("");
     String text = found.contains("\n") ? found.substring(0, found.lastIndexOf('\n') + 1) : HEAD;
-    if (mayPage && text.lines().count() > PAGE_LINES) {
+    if (text.lines().count() > PAGE_LINES) {
       Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", point.ts()));
       storage.replace(page, text.getBytes(ISO_8859_1));
       text = HEAD + text.substring(text.lastIndexOf('\n', text.length() - 2) + 1);

@@ -128,7 +128,12 @@ public interface GroupClient {
    * Has the log let time pass, or end a two-phase commit. The request is accepted regardless of the
    * load, and may be carried out twice.
    */
-  CompletableFuture<Reply> urgently(Request request, Deadline deadline);
+  default CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
+    return writes().urgently(request, deadline);
+  }
+
+  /** Waits until a process without a replica has heard from a member. */
+  default void awaitReport(Deadline deadline) {}
 
   /** The calls that make the leader pause the group's writes. */
   BarrierCalls pauses();

@@ -10,15 +10,13 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.lock.LeaseBatch;
 import io.kvorum.api.internal.lock.LeaseReply;
-import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
-import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.raft.KnownLevel;
 import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
@@ -45,7 +43,7 @@ public final class GroupWrites {
   private static final long OLD_SNAPSHOT_MILLIS = 1_000;
 
   private final Submitter submitter;
-  private final GroupLevel level;
+  private final KnownLevel level;
   private final LongSupplier now;
   private final WriteLimits limits;
   private final Lifecycle lifecycle;
@@ -59,7 +57,7 @@ public final class GroupWrites {
    */
   public GroupWrites(
       Submitter submitter,
-      GroupLevel level,
+      KnownLevel level,
       LongSupplier now,
       WriteLimits limits,
       Lifecycle lifecycle,
@@ -105,11 +103,6 @@ public final class GroupWrites {
     Expiry.check(mutations, now.getAsLong());
   }
 
-  /** Whether all replicas of the group know updates, as far as this node knows. */
-  public boolean appliesUpdates() {
-    return level.has(Request.UPDATES_LEVEL);
-  }
-
   public Submitted deletePrefix(byte[] prefix, Deadline deadline) {
     ArgumentChecks.prefix(prefix, null);
     return submit(new Request.DeletePrefix(prefix, null), deadline);
@@ -153,27 +146,7 @@ public final class GroupWrites {
 
   private Commit stream(StreamedPut put, InputStream value, Duration timeout) {
     checkServing();
-    Deadline deadline = scheduler().deadline(timeout);
-    return level.hasOrGets(Request.PARTS_LEVEL, deadline, () -> awaitLeader(timeout))
-        ? new BlobWrite(this, blobs, timeout, put, value).run()
-        : new LargeWrite(this, timeout, put, value).run();
-  }
-
-  /* An empty entry waits as the first part of a stream would. */
-  private void awaitLeader(Duration timeout) {
-    try {
-      Commit unused =
-          LargeWrite.patiently(timeout, end -> submit(new Request.Clock(0), end), scheduler());
-    } catch (OutcomeUnknownException e) {
-      throw nothingWritten(e);
-    }
-  }
-
-  /** The most read ranges that the log accepts from one transaction. */
-  public int maxReadRanges(Deadline deadline) {
-    return level.has(Request.MANY_RANGES_LEVEL, deadline)
-        ? InterpreterLimits.MANY_READ_RANGES
-        : InterpreterLimits.READ_RANGES;
+    return new BlobWrite(this, blobs, timeout, put, value).run();
   }
 
   /**
@@ -265,37 +238,26 @@ public final class GroupWrites {
     if (StagedWrite.isNeeded(request, encoded, limits)) {
       return new StagedWrite(
               submitter, limits, encoded, request instanceof Request.Received, deadline)
-          .begin(level, request.level());
+          .begin(conditionOf(request));
     }
-    return level.has(request.level())
-        ? submitter.write(encoded, deadline)
-        : submitter.writeAfter(() -> level.reach(request.level(), deadline), encoded, deadline);
+    return submitter.write(encoded, conditionOf(request), deadline);
   }
 
-  /**
-   * Whether the group's state machine keeps leases, as far as this node knows.
-   *
-   * @throws UnavailableException while the group is first asked. A claim that used a transaction
-   *     meanwhile would let later claims pass.
-   */
-  public boolean keepsLeases() {
-    boolean isPending = level.isPending(); // before the level, which an answer raises first
-    boolean keeps;
-    try {
-      keeps = level.has(Request.LEASE_LEVEL);
-    } catch (UnavailableException noRight) {
-      return false; // the lease's transaction meets the same refusal, and tells the caller
-    }
-    if (!keeps && isPending) {
-      throw new UnavailableException("the group's feature level is not known yet; try again", null);
-    }
-    return keeps;
+  /** See {@link GroupClient#urgently}. */
+  CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
+    return submitter.urgent(Commands.of(request), conditionOf(request), deadline);
+  }
+
+  private Submitter.Condition conditionOf(Request request) {
+    int needed = request.level();
+    return () -> level.obstacleTo(needed);
   }
 
   /** Submits a batch of a lease, see {@link Submitter#lease}. */
   public CompletableFuture<LeaseReply> lease(LeaseBatch batch, Deadline deadline) {
+    Request request = new Request.Lease(batch);
     return submitter
-        .lease(Commands.of(new Request.Lease(batch)), deadline)
+        .lease(Commands.of(request), conditionOf(request), deadline)
         .thenApply(
             reply -> {
               if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
@@ -318,26 +280,6 @@ public final class GroupWrites {
 
   public CommitsInFlight inFlight() {
     return inFlight;
-  }
-
-  /** Whether the group is known to have a feature level. */
-  public boolean hasLevel(int wanted) {
-    return level.has(wanted);
-  }
-
-  /** See {@link GroupLevel#nodesWithoutTableFormat}. */
-  public List<String> nodesWithoutTableFormat(int format, Deadline deadline) {
-    return level.nodesWithoutTableFormat(format, deadline);
-  }
-
-  /** Waits until the group has a feature level; throws as {@link GroupLevel#reach} fails. */
-  public void awaitLevel(int wanted, Deadline deadline) {
-    Void unused = Waiting.until(deadline, level.reach(wanted, deadline), UnavailableException::new);
-  }
-
-  /** Has a process without a replica ask for the feature level, unless it knows the newest. */
-  public void askLevel(Deadline deadline) {
-    boolean unused = level.has(FeatureLevel.NEWEST_FOR_CLIENTS, deadline);
   }
 
   public Scheduler scheduler() {

@@ -5,14 +5,12 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
-import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -56,8 +54,7 @@ final class StagedWrite {
 
   /**
    * Whether a request cannot go into the log as it is. A long value counts even if the entry has
-   * room for it: a replica of release 0.2 would refuse the value, while the other replicas store
-   * it.
+   * room for it: the stores of an additional group take no longer value from a single entry.
    */
   static boolean isNeeded(Request request, ByteString encoded, WriteLimits limits) {
     return encoded.size() + CommandPart.NUMBER_BYTES > limits.commandBytes()
@@ -88,20 +85,15 @@ final class StagedWrite {
         .orElse(0);
   }
 
-  /**
-   * Starts the write; call once. Throws and ends as {@link Submitter#write}.
-   *
-   * @param requestLevel the feature level that the request itself needs
-   */
-  PendingWrite begin(GroupLevel level, int requestLevel) {
+  /** Starts the write; call once. Throws and ends as {@link Submitter#write}. */
+  PendingWrite begin(Submitter.Condition condition) {
     Submitter.checkLength(request.size() + CommandPart.NUMBER_BYTES, limits.writeBytes());
     PendingWrite write =
         submitter.writeAfter(
             request.size(),
             () ->
-                level
-                    .reach(Math.max(Request.STAGED_LEVEL, requestLevel), deadline)
-                    .thenCompose(reached -> send(0, 0))
+                CompletableFuture.completedFuture(condition)
+                    .thenCompose(first -> send(0, 0, first))
                     .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e))),
             deadline);
     CompletableFuture<Reply> unused =
@@ -118,7 +110,7 @@ final class StagedWrite {
   }
 
   /* Sends all bytes from an offset on, and completes with the request that executes the upload. */
-  private CompletableFuture<ByteString> send(long name, int offset) {
+  private CompletableFuture<ByteString> send(long name, int offset, Submitter.Condition condition) {
     if (hasFailed) {
       return CompletableFuture.failedFuture(
           new UnavailableException(
@@ -136,13 +128,13 @@ final class StagedWrite {
         new Request.Upload(
             name, offset / LargeWrite.CHUNK_BYTES, chunks, limits.uploadTimeToLive().toMillis());
     return submitter
-        .write(Commands.request(next), deadline)
+        .write(Commands.request(next), condition, deadline)
         .reply()
         .thenCompose(
             reply -> {
               Outcome outcome = reply.outcomes().get(0);
               upload.complete(WriteResults.commit(reply.position(), outcome).timestamp());
-              return send(Blocking.join(upload), end); // the first commit has named it
+              return send(Blocking.join(upload), end, condition); // the first commit has named it
             });
   }
 
@@ -151,17 +143,6 @@ final class StagedWrite {
     if (cause instanceof OutcomeUnknownException) { // of chunks, which decide nothing
       return new UnavailableException(
           "the group did not answer in time; nothing was written", cause);
-    } else if (cause instanceof UpgradeIncompleteException old) {
-      return new UpgradeIncompleteException(
-          "the write is too large: until the cluster is upgraded to feature level "
-              + Request.STAGED_LEVEL
-              + ", this group takes values of "
-              + limits.entryValueBytes()
-              + " bytes and writes of "
-              + limits.commandBytes()
-              + " bytes at most; "
-              + old.getMessage(),
-          old.members());
     }
     return cause;
   }

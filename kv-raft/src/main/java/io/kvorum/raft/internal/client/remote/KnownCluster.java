@@ -78,7 +78,7 @@ public final class KnownCluster {
   public synchronized void accept(Map<String, String> report, long askedNanos) {
     String cluster = report.getOrDefault("cluster", "");
     String reported = report.getOrDefault("history", "none");
-    String longest = report.get("max_value_bytes"); // release 0.2 sends neither this nor its clock
+    String longest = report.get("max_value_bytes");
     UUID own = history;
     if (!cluster.equals(name)) {
       throw refusal(

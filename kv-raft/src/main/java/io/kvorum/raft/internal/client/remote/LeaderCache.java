@@ -344,7 +344,7 @@ public final class LeaderCache {
   private void awaitElection(@Nullable String besides) {
     for (String voter : new TreeSet<>(known.voters())) {
       if (!voter.equals(besides) && awaited.add(voter)) {
-        // A node that is away, or of an earlier release, does not wait.
+        // A node that is away does not wait.
         CompletableFuture<Boolean> pause =
             ticker.completeOnTimeout(
                 new CompletableFuture<>(), true, LEADERLESS_NANOS, TimeUnit.NANOSECONDS);

@@ -133,10 +133,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
                 UnavailableException::new));
         return;
       } catch (KvException | InvalidArgumentException e) {
-        if (ts == 0) { // release 0.2 sends no timestamp, so no other member can go on
-          close();
-          throw e;
-        }
+
         unpin(); // a page may be lost with its answer
       }
     }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * thus fall into step, and share one poll in each interval. While nothing is committed, that poll
  * stays at the member until the next commit.
  *
- * A member of release 0.3 opens no feed, nor does a member on which the watches exceed the budget.
+ * A member on which the watches exceed the budget opens no feed.
  * One long poll then waits for the next commit, which wakes all watches.
  */
 /**

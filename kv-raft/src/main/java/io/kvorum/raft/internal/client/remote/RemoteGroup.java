@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -11,12 +10,9 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.fsm.ProposalGate;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.group.GroupClient;
@@ -29,7 +25,6 @@ import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.blob.BlobSource;
-import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.group.raft.Voters;
@@ -97,12 +92,11 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final RemoteFeed feed;
   private final RemoteStore store;
   private final Submitter submitter;
-  private final GroupLevel level;
+  private final RemoteLevel level;
   private final GroupWrites writes;
   private final LargeReads large;
   private final GroupReads reads;
   private final GroupOutcomes outcomes;
-  private final CommitSource commitsOfStore;
 
   /** The connection over which each node's report was last accepted. */
   private final Map<String, Object> checked = new ConcurrentHashMap<>();
@@ -152,8 +146,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             limits.commandBytes(),
             limits.sessionTimeToLive(),
             times -> {});
-    this.level =
-        GroupLevel.remote(new RemoteLevel(members), this::nodes, this::askMembers, scheduler);
+    this.level = new RemoteLevel(members);
     this.writes =
         new GroupWrites(
             submitter,
@@ -177,10 +170,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.outcomes =
         new GroupOutcomes(
             store::until, submitter, reads.timestamps(), context.threads(), lifecycle);
-    this.commitsOfStore = CommitSource.of(store);
-    CompletableFuture<Boolean>
-        unused = // asks, so that the first write knows it, or meets the error
-        CompletableFuture.completedFuture(FeatureLevel.NEWEST_FOR_CLIENTS).thenApply(level::has);
+    level.askInBackground(); // so that the first write need not wait for it
   }
 
   /* A long poll is late on purpose. */
@@ -304,9 +294,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         .thenCompose(call -> members.ask(millis -> call, scheduler.deadline(AUDIT)))
         .handle(
             (answered, error) -> {
-              // A node before 0.5 knows no such call.
-              if (error != null
-                  && !(CompletionCause.of(error) instanceof InvalidArgumentException)) {
+              if (error != null) {
                 own.warnUnreported(event, CompletionCause.reason(error));
               }
               return null;
@@ -461,13 +449,10 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return feed.awaitChange(range, afterTs);
   }
 
-  /* Members of release 0.2 send no events. */
   @Override
   public CommitSource commits() {
     return (range, afterTs, startTs, reached) ->
-        level.has(Request.HISTORY_LEVEL, scheduler.deadline(READ))
-            ? new RemoteCommits(members, range, afterTs, startTs)
-            : commitsOfStore.open(range, afterTs, startTs, reached);
+        new RemoteCommits(members, range, afterTs, startTs);
   }
 
   @Override
@@ -546,11 +531,6 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
-    return submitter.urgent(Commands.of(request), deadline);
-  }
-
-  @Override
   public BarrierCalls pauses() {
     return new BarrierCalls(() -> leaderCache.leader().orElse(""), links, scheduler);
   }
@@ -618,9 +598,15 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         Waiting.until(deadline, read, UnavailableException::new).member(), links, scheduler);
   }
 
-  /** Waits until the feature level of the group is known here. */
+  /** Waits until a member has sent a report, which also tells whether the store is sharded. */
+  @Override
+  public void awaitReport(Deadline deadline) {
+    level.awaitReport(deadline);
+  }
+
+  /** See {@link #awaitReport}. */
   public void awaitLevel(Deadline deadline) {
-    boolean unused = level.has(FeatureLevel.NEWEST_FOR_CLIENTS, deadline);
+    awaitReport(deadline);
   }
 
   /** Ends the sessions of its writes, which would otherwise expire. Bounded. */

@@ -8,7 +8,6 @@ import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.ReadAhead;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
@@ -22,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One read of a list of keys from a remote group. It takes one round trip, and one more for each
- * further MiB of keys or values. A member of release 0.3 answers one key at a time. One thread,
- * which waits.
+ * further MiB of keys or values. One thread, which waits.
  */
 final class RemoteKeys {
 
@@ -37,7 +35,6 @@ final class RemoteKeys {
   private byte @Nullable [] targetPrefix;
   private int done;
   private int window = REQUEST_KEYS;
-  private boolean sendsLists = true;
 
   RemoteKeys(Failover members, List<byte[]> keys, Deadline deadline) {
     this.members = members;
@@ -58,10 +55,8 @@ final class RemoteKeys {
     }
     if (endOfRequest() == keys.size()) {
       ResultProto page = ask(timestamps.read(options, deadline));
-      if (sendsLists) {
-        take(page);
-        return readAt(page.getTimestamp());
-      }
+      take(page);
+      return readAt(page.getTimestamp());
     }
     // A read at a given timestamp has the member check that its group holds the keys.
     List<KeyRange> ranges = keys.stream().map(KeyRange::only).toList();
@@ -108,26 +103,19 @@ final class RemoteKeys {
 
   private ResultProto ask(ReadProto.Builder read) {
     read.setKey(Protos.bytes(keys.get(done)));
-    if (sendsLists) {
-      keys.subList(done, endOfRequest()).forEach(key -> read.addKeyList(Protos.bytes(key)));
-      if (targetPrefix != null && read.getKeyListCount() == keys.size()) {
-        read.setTargetPrefix(Protos.bytes(targetPrefix));
-      }
+    keys.subList(done, endOfRequest()).forEach(key -> read.addKeyList(Protos.bytes(key)));
+    if (targetPrefix != null && read.getKeyListCount() == keys.size()) {
+      read.setTargetPrefix(Protos.bytes(targetPrefix));
     }
     ResultProto page = members.await(CallProto.Builder::setGet, read, deadline);
     long unused = members.reached(page.getTimestamp());
-    sendsLists = page.getKeysRead() > 0;
+
     return page;
   }
 
-  /* The entry of a single key does not name that key. */
   private void take(ResultProto page) {
-    for (EntryProto entry : page.getEntriesList()) {
-      found.add(
-          Protos.stored(
-              sendsLists ? entry : entry.toBuilder().setKey(Protos.bytes(keys.get(done))).build()));
-    }
-    int read = Math.max(1, page.getKeysRead());
+    page.getEntriesList().forEach(entry -> found.add(Protos.stored(entry)));
+    int read = page.getKeysRead();
     done += read;
     window = Math.min(REQUEST_KEYS, 8 * read); // pages of large values leave most keys unread
   }

@@ -1,64 +1,83 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.remote;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.raft.internal.group.raft.GroupLevel;
+import io.kvorum.raft.internal.group.raft.KnownLevel;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The feature level of a remote group, as far as it is known here. Thread-safe. */
-final class RemoteLevel implements GroupLevel.Stored {
+/** The feature level of a remote group, as its members have reported it. Thread-safe. */
+final class RemoteLevel implements KnownLevel {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   static final CallProto REPORT = CallProto.newBuilder().setReport(true).build();
 
   private final Failover members;
   private final AtomicBoolean asking = new AtomicBoolean();
-  private final AtomicInteger known = new AtomicInteger(FeatureLevel.FIRST);
-  private volatile boolean isPending = true;
+  private final AtomicInteger known = new AtomicInteger(); // 0 before the first report
+  private volatile String waitsFor = "nothing";
 
   RemoteLevel(Failover members) {
     this.members = members;
   }
 
-  /* A failure is no matter: the next caller asks again. */
+  /* Asks again if the request must wait. */
   @Override
-  public int known() {
-    members.checkServing(); // ends the writes that wait for a level
-    if (known.get() < FeatureLevel.NEWEST && asking.compareAndSet(false, true)) {
-      CompletableFuture<Integer> unused =
+  public Optional<KvException> obstacleTo(int level) {
+    if (known.get() >= Math.max(FeatureLevel.FLOOR, level)) {
+      return Optional.empty();
+    }
+    askInBackground();
+    return Optional.of(
+        waitsFor.equals("nothing")
+            ? new UnavailableException("the group has not reported its feature level yet", null)
+            : new UpgradeIncompleteException(
+                "the group has only feature level "
+                    + known
+                    + ": "
+                    + waitsFor
+                    + "; upgrade the nodes before their clients. Nothing was written",
+                List.of()));
+  }
+
+  /* A failure is no matter: the next caller asks again. */
+  void askInBackground() {
+    if (asking.compareAndSet(false, true)) {
+      CompletableFuture<Void> unused =
           CompletableFuture.completedFuture(members.scheduler().deadline(TIMEOUT))
               .thenCompose(this::ask)
-              .whenComplete(
-                  (level, error) -> {
-                    isPending = false;
-                    asking.set(false);
-                  });
+              .whenComplete((nothing, error) -> asking.set(false));
     }
-    return known.get();
   }
 
-  @Override
-  public boolean isPending() {
-    return isPending;
-  }
-
-  @Override
-  public int asked(Deadline deadline) {
-    return Waiting.until(deadline, ask(deadline), UnavailableException::new);
+  /** Waits until a member has sent a report. */
+  void awaitReport(Deadline deadline) {
+    if (known.get() == 0) {
+      Void unused = Waiting.until(deadline, ask(deadline), UnavailableException::new);
+    }
   }
 
   /* Answers may pass each other, and the level never falls. */
-  private CompletableFuture<Integer> ask(Deadline deadline) {
+  private CompletableFuture<Void> ask(Deadline deadline) {
     return members
         .ask(millis -> REPORT, deadline)
-        .thenApply(response -> Integer.parseInt(response.result().getFactsOrThrow("feature_level")))
-        .thenApply(level -> known.accumulateAndGet(level, Math::max));
+        .thenAccept(
+            response -> {
+              waitsFor = response.result().getFactsOrThrow("feature_level_waits_for");
+              int level = Integer.parseInt(response.result().getFactsOrThrow("feature_level"));
+              if (known.getAndAccumulate(level, Math::max) < level) {
+                members.scheduler().leaderSignal().announce(); // to the writes that wait
+              }
+            });
   }
 }

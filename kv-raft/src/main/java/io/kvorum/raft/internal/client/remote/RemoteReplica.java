@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.remote;
 
-import io.kvorum.api.Commit;
-import io.kvorum.api.LogPosition;
-import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -89,22 +85,6 @@ public final class RemoteReplica {
     try (CheckpointExport.Source copy = checkpoint()) {
       return Backups.write(copy, folder, () -> false, ticker);
     }
-  }
-
-  /**
-   * Has the replica write for the caller, without a session. Only so does a follower of release 0.2
-   * take the write of a client. If the answer is lost, the outcome is unknown.
-   */
-  public CompletableFuture<Commit> write(List<Mutation> mutations) {
-    CallProto write = CallProto.newBuilder().setWrite(Commands.write(mutations)).build();
-    return CallEffect.CHANGES
-        .call(links, member, write)
-        .thenApply(
-            done ->
-                new Commit(
-                    done.getTimestamp(),
-                    new LogPosition(
-                        done.getPosition().getFirst(), done.getPosition().getSecond())));
   }
 
   /** A new checkpoint of the replica. */

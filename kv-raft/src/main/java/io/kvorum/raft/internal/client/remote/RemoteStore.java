@@ -192,9 +192,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
         records(range, limit, (int) Math.min(maxBytes, Integer.MAX_VALUE), ofQuestion.get());
     RecordPage.Builder page = new RecordPage.Builder(limit, maxBytes);
     for (EntryProto record : result.getEntriesList()) {
-      if (!page.add(Protos.entry(record))) { // from a member of an earlier release
-        return page.build(false);
-      }
+      boolean unused = page.add(Protos.entry(record)); // the member has applied the limits
     }
     return page.build(!result.getMore());
   }

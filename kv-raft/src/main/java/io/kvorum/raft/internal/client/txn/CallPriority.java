@@ -53,12 +53,11 @@ public final class CallPriority {
       TimeUnit.MILLISECONDS.toNanos(InterpreterLimits.STUCK_MILLIS);
 
   private final Scheduler scheduler;
-  private final int level;
 
   // guarded by this
   private final Map<Long, GroupClient> reserved = new HashMap<>(); // by number
   private long since;
-  private boolean hasReservations; // all groups of the last run do; asked after a loss
+
   private int losses;
   private int lossesToReserve = LOSSES;
   private int reservedLosses;
@@ -67,12 +66,8 @@ public final class CallPriority {
   private @Nullable TransactionId holder; // of the lock that was met last
   private long holderMetNanos;
 
-  /**
-   * @param level the feature level from which the groups of this store keep reservations
-   */
-  public CallPriority(Scheduler scheduler, int level) {
+  public CallPriority(Scheduler scheduler) {
     this.scheduler = scheduler;
-    this.level = level;
   }
 
   /**
@@ -90,8 +85,7 @@ public final class CallPriority {
     if (losses > 0 && runMillis >= SLOW_MILLIS) {
       losses = Math.max(losses, LOSSES);
     }
-    hasReservations =
-        losses > 0 && groups.stream().allMatch(group -> group.writes().hasLevel(level));
+
     if (reserves()) {
       groups.forEach(group -> reserved.put(group.number(), group));
     }
@@ -153,7 +147,7 @@ public final class CallPriority {
 
   /** See {@link Committer#reserves}. */
   public synchronized boolean reserves() {
-    return losses >= lossesToReserve && hasReservations;
+    return losses >= lossesToReserve;
   }
 
   /** Gives the reservations back, without waiting. One that misses the request ends by itself. */

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
@@ -17,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -273,8 +271,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
     OpenTransaction inTurn = parts.get(Objects.requireNonNull(queued).group());
     if (inTurn == null
         || inTurn.snapshotTs() != Objects.requireNonNull(pending).readTs()
-        || !backend.canCommit(run)
-        || !knowAssumedWrites(parts.keySet())) {
+        || !backend.canCommit(run)) {
       return null;
     }
     IdentityHashMap<OpenTransaction, TransactionRequest> requests = new IdentityHashMap<>();
@@ -320,7 +317,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
   /* Null if the next caller must wait for the outcome. */
   private @Nullable TurnWrites pendingAfter(Map<GroupWrites, OpenTransaction> parts, Queued turn) {
     OpenTransaction inTurn = parts.get(turn.group());
-    if (inTurn == null || !knowAssumedWrites(parts.keySet())) {
+    if (inTurn == null) {
       return null;
     }
     // Another group's snapshot may already hold an update, and the next run would see it twice.
@@ -334,10 +331,6 @@ final class CallTurns<S, V extends TransactionAttempt> {
                 parts.values().stream().map(OpenTransaction::request).toList());
     // Every caller of the queue needs this key.
     return all != null && all.has(turn.key()) && all.assumable(turn.key()) == null ? null : all;
-  }
-
-  private static boolean knowAssumedWrites(Set<GroupWrites> groups) {
-    return groups.stream().allMatch(group -> group.hasLevel(Request.ASSUMED_LEVEL));
   }
 
   /** The run submits nothing. Any thread. */

@@ -10,7 +10,6 @@ import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupWrites;
@@ -143,8 +142,7 @@ public final class GroupBackend
 
   private final class OnePhaseCommitter implements Committer<OpenTransaction> {
 
-    private final CallPriority priority =
-        new CallPriority(writes.scheduler(), Request.FULL_RESERVATION_LEVEL);
+    private final CallPriority priority = new CallPriority(writes.scheduler());
     private volatile boolean wasRefused;
 
     @Override
@@ -158,11 +156,12 @@ public final class GroupBackend
       }
       TransactionRequest part = request.apply(run);
       Priority rank = priority.of(List.of(group), part.startTs(), run.millisOpen());
-      // A first run needs no age, and a client may have to ask for the level.
-      boolean isRanked = wasRefused && writes.hasLevel(Request.FULL_RESERVATION_LEVEL);
+
       return new TransactionPart(group, run, threads)
           .commitAlone(
-              isRanked ? part.with(rank) : part, outcome -> ended(part, outcome), deadline);
+              wasRefused ? part.with(rank) : part, // a first run needs no age
+              outcome -> ended(part, outcome),
+              deadline);
     }
 
     private void ended(TransactionRequest part, Outcome outcome) {

@@ -83,11 +83,7 @@ final class SnapshotCache {
   }
 
   long expireAt(byte[] key) {
-    Optional<StoredEntry> found = find(key);
-    if (found.isPresent() && found.get().commitTs() == 0) { // scans of all releases have timestamps
-      found = keep(key, store.entriesAt(KeyRange.only(key), false, 1, readTs));
-    }
-    return found.map(StoredEntry::expireAt).orElse(0L);
+    return find(key).map(StoredEntry::expireAt).orElse(0L);
   }
 
   /** The entries of the keys that have a value, in any order. */
@@ -277,7 +273,7 @@ final class SnapshotCache {
   }
 
   private void noteExpiry(StoredEntry stored) {
-    if (stored.expireAt() != 0 || stored.commitTs() == 0) {
+    if (stored.expireAt() != 0) {
       firstExpiry = Math.min(firstExpiry, stored.expireAt());
     }
   }

@@ -4,12 +4,12 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.internal.range.CallCursor;
+import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -33,9 +33,8 @@ import org.jspecify.annotations.Nullable;
 public record TransactionPart(GroupClient group, OpenTransaction open, Executor threads) {
 
   /**
-   * Makes a transaction, or its part in one group, ready for the log: applies its updates if the
-   * log cannot, merges its reads if they are too many, and checks the expiries that it is about to
-   * write.
+   * Makes a transaction, or its part in one group, ready for the log: merges its reads if they are
+   * too many, and checks the expiries that it is about to write.
    *
    * @return null if the transaction can be written; otherwise an outcome that has the body run
    *     again
@@ -44,17 +43,12 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
   public static GroupWrites.@Nullable Submitted makeReady(
       GroupWrites writes, OpenTransaction open, Deadline deadline) {
     try {
-      if (open.hasUpdates() && !writes.appliesUpdates()) {
-        open.resolveUpdates();
-      }
+
       if (open.hasManyReads()) {
-        open.fitReads(writes.maxReadRanges(deadline), deadline);
+        open.fitReads(InterpreterLimits.MANY_READ_RANGES, deadline);
       }
     } catch (ReadTimestampCompactedException e) {
       throw new StartTooOldException(open.readTimestamp() + 1);
-    } catch (LargeValueException e) {
-      throw new InvalidArgumentException(
-          "cannot apply the update: the stored value must be a number, but " + e.getMessage());
     }
     return writes.checkExpiries(
         open.withOwnExpiry(), open.readTimestamp(), open.millisOpen(), deadline);
@@ -111,7 +105,7 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
 
   /**
    * Reads the states that the deferred updates have met. The reply of a transaction holds no
-   * numbers, and its format is that of release 0.3.
+   * numbers.
    *
    * @param appliedTs of the request that has applied the updates: the prepare, if there was one
    */

@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a call that changes nothing at one node after another, until one answers it. So a node of
- * an older release, or one without a replica of the group, is passed over. A paused node never
- * answers, so the next one is asked as well when a quarter of the time has passed.
+ * Makes a call that changes nothing at one node after another, until one answers it. So a node
+ * without a replica of the group is passed over. A paused node never answers, so the next one is
+ * asked as well when a quarter of the time has passed.
  *
  * @param given addresses that are asked first
  * @param others finds further addresses, if these are needed
@@ -88,11 +88,8 @@ public record AnyNode(List<String> given, Supplier<Collection<String>> others) {
       return Optional.of(Blocking.join(answered));
     }
     asked.forEach(
-        (address, response) -> reasons.put(address, address + why(Blocking.join(response))));
+        (address, response) ->
+            reasons.put(address, address + ": " + Blocking.join(response).why()));
     return Optional.empty();
-  }
-
-  private static String why(Response<?> response) {
-    return response.isInvalid() ? " runs a release before 0.5" : ": " + response.why();
   }
 }

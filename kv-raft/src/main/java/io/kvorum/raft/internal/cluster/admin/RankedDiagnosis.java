@@ -9,7 +9,7 @@ import java.util.Map;
 /**
  * A diagnosis, and the topic of each problem.
  *
- * @param ranks the ranks of the topics, by the text of the problem; empty from a node of 0.6
+ * @param ranks the ranks of the topics, by the text of the problem
  */
 public record RankedDiagnosis(Diagnosis diagnosis, Map<String, Integer> ranks) {
 

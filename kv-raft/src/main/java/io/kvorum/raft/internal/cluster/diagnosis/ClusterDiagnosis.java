@@ -140,14 +140,8 @@ public final class ClusterDiagnosis {
   }
 
   private static Finding notExamined(String node, Response<?> response) {
-    return response.isInvalid()
-        ? Topic.NOT_EXAMINED.finding(
-            "%s runs an older release, which reports no slow disk, hot keys or backups. Finish the"
-                + " upgrade.",
-            node)
-        : Topic.NOT_EXAMINED.finding(
-            "%s has not reported its disk, hot keys and backups: %s. Ask again.",
-            node, response.why());
+    return Topic.NOT_EXAMINED.finding(
+        "%s has not reported its disk, hot keys and backups: %s. Ask again.", node, response.why());
   }
 
   private static List<Finding> ranked(List<Finding> found) {

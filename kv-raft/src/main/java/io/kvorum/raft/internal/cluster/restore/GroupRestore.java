@@ -6,8 +6,8 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
@@ -54,11 +54,11 @@ public final class GroupRestore {
               + " has no routes, so it cannot be restored into this sharded store; restore its"
               + " backup as a new cluster");
     }
+    // A first group from a store of 0.2 has no history before that.
     first
-        .writes()
-        .awaitLevel(
-            Request.PLACEMENT_LEVEL,
-            context.scheduler().deadline(context.settings().requestTimeout()));
+        .level()
+        .raise(
+            FeatureLevel.FLOOR, context.scheduler().deadline(context.settings().requestTimeout()));
     synchronized (restoring) {
       try {
         Commit last =

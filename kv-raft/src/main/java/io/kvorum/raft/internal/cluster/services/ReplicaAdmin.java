@@ -54,7 +54,6 @@ public final class ReplicaAdmin implements Replica.Attachment {
         new Backups(context.id(), source, context.directory().root(), context.scheduler());
     this.calls =
         new OperatorCalls(
-            kv,
             source,
             new Relocation(replica.largeReads(), replica.writes(), context.threads().background()),
             replica::report,

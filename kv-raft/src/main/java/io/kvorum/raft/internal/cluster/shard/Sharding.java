@@ -316,7 +316,7 @@ public final class Sharding {
   }
 
   private long lastOfFirstAlone(Deadline deadline) {
-    first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
+
     // The log of an idle group stands still.
     Reply unused =
         Waiting.until(
@@ -409,7 +409,7 @@ public final class Sharding {
   /** See {@link io.kvorum.raft.KvGroups#retire}. */
   public void retire(String group, Duration maxWait) {
     Deadline deadline = scheduler.deadline(maxWait);
-    first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
+
     new Retirement(shards, group, deadline).run();
   }
 

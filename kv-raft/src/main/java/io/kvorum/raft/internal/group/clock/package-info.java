@@ -7,10 +7,9 @@
  * <p>Each replica asks the others for their clocks, every ten seconds. A replica uses its own clock
  * as long as that clock differs by less than a second from the median of all clocks, and else by
  * the median: one wrong clock of three, or two of five, have no say. Where too few replicas answer
- * for a majority, because some are away or of version 0.1, which does not know the question, the
- * last known time, advanced by the monotonic clock, has a vote, too. A clock that no other clock
- * confirms is followed once it has been consistent for ten seconds: a host that was suspended comes
- * back with a leap that is right.
+ * for a majority, because some are away, the last known time, advanced by the monotonic clock, has
+ * a vote, too. A clock that no other clock confirms is followed once it has been consistent for ten
+ * seconds: a host that was suspended comes back with a leap that is right.
  *
  * <p>When a leader's clock has to step ahead, no time passes for the owners of leases. So the log
  * leaps there first, which extends the leases, and the clock follows. A clock may also have stepped

@@ -223,7 +223,6 @@ public final class DiskHealth {
     return better.keySet();
   }
 
-  /* An older version reports no wait. It never hands back either, so it counts as quick. */
   private boolean isFarQuicker(PeerAnswer.NodeStatus other) {
     return other.status().getDiskWaitMillis() <= waitMillis() / MARGIN;
   }

@@ -92,7 +92,7 @@ public final class Identities {
       return Optional.empty();
     }
     members.askOthers();
-    // Clients of 0.4 look for the words "the access rule does not allow".
+
     return Optional.of(
         "the holder of "
             + sender

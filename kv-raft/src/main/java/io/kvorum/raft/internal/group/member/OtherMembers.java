@@ -94,11 +94,9 @@ final class OtherMembers implements Peers {
     return false;
   }
 
-  /* Empty if there was no answer. Version 0.1 changes no members. */
+  /* Empty if there was no answer.  */
   private Map<String, String> membersIn(Response<PeerAnswer.Members> response) {
-    if (response.isInvalid()) {
-      return known;
-    }
+
     Map<String, String> others =
         response.answer().map(PeerAnswer.Members::addresses).orElseGet(TreeMap::new);
     others.remove(self);

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,50 +25,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The {@link FeatureLevel} of the group: has the log raise the level as far as all members allow,
  * and reports the members that hold it back. Any thread; blocks only where it says so.
  *
- * <p>Invariants: (1) a group rises by itself only to a level that each member {@link #allowed
- * allows}. Leaders of 0.2 and 0.3 obey that too: they take the answer for the member's release. (2)
- * A replica of an additional group allows the level that its node's first group has reached, so no
- * group rises above the first.
+ * <p>Invariants: (1) a group rises to the floor unless a running member does not know that level,
+ * and would stop at it. (2) Above the floor it rises by itself only to a level that each member
+ * {@link #allowed allows}. (3) There a replica of an additional group allows the level that its
+ * node's first group has reached, so no group rises above the first.
  */
-public final class GroupLevel {
+public final class GroupLevel implements KnownLevel {
 
+  private static final Logger LOG = LoggerFactory.getLogger(GroupLevel.class);
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // only a leader lacks
+  private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // while a raise is due
   private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // sends no request
   private static final long ANSWER_MILLIS = 1_000;
-  private static final long RELEASE_MILLIS = 3_000; // asked only once, perhaps on a new connection
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** How long after its first election a group may take to rise: several rounds, and the raise. */
-  static final Duration RISE = Duration.ofSeconds(2);
-
-  /** The level that the log has set. */
-  public interface Stored {
-
-    /** The level as far as this node knows; does not wait. */
-    int known();
-
-    /**
-     * Like {@link #known}, but a node without a replica of the group asks a member, and waits for
-     * the answer.
-     */
-    default int asked(Deadline deadline) {
-      return known();
-    }
-
-    /** Whether a node without a replica has yet to see the end of its first question. */
-    default boolean isPending() {
-      return false;
-    }
-  }
+  /** A follower raises to the floor after this time: a leader of 0.10 may never do it. */
+  private static final Duration LEADERS_TURN = Duration.ofSeconds(1);
 
   /** The bound that a node sets to the level of one of its groups. */
   public sealed interface Limit {
@@ -79,13 +63,22 @@ public final class GroupLevel {
     int level();
 
     /** The limit of the first group: the operator's setting. */
-    record Hold(int level) implements Limit {}
+    record Hold(int level) implements Limit {
+      public Hold {
+        if (level < FeatureLevel.FLOOR) {
+          LOG.warn(
+              "the hold of feature level {} counts as {}, the lowest level of this release",
+              level,
+              FeatureLevel.FLOOR);
+        }
+      }
+    }
 
     /** The limit of an additional group: the level of the first group. */
     record Follow(GroupLevel first) implements Limit {
       @Override
       public int level() {
-        return first.stored.known();
+        return first.stored.getAsInt();
       }
     }
   }
@@ -96,97 +89,98 @@ public final class GroupLevel {
 
     static final Offer SILENT = new Offer(0, 0);
 
+    boolean isOlderThan(int level) {
+      return known > 0 && known < level;
+    }
+
     String reason() {
       if (known == 0) {
         return "does not answer";
       } else if (allowed < known) {
         return "holds level " + allowed;
       }
-      return known == FeatureLevel.FIRST ? "runs version 0.1" : "runs an older version";
+      return "runs an older version";
     }
   }
 
   private final String self;
-  private final Stored stored;
+  private final int floor;
+  private final IntSupplier stored;
   private final Limit limit;
   private final Supplier<Set<String>> others;
   private final Peers peers;
-  private final BooleanSupplier leads;
+  private final Supplier<Optional<String>> leader;
   private final IntFunction<CompletableFuture<?>> raise;
   private final Scheduler scheduler;
 
   private volatile int reached = FeatureLevel.FIRST;
-  private volatile @Nullable Deadline rise; // set when a caller has first seen a leader
+  private volatile @Nullable Deadline leadersTurn; // begins with the first leader
   private volatile SortedMap<String, Offer> offers = new TreeMap<>(); // of the last round
 
   /**
    * @param self the name of this replica
+   * @param floor {@link FeatureLevel#FLOOR}
+   * @param stored the level that the log has set; does not wait
    * @param others the members without this replica, by name, learners included
    * @param peers asks one of these members
-   * @param leads whether this replica is the leader
+   * @param leader the leader that this replica knows
    * @param raise has the log raise the level; ends when that is done or has failed
    */
   public GroupLevel(
       String self,
-      Stored stored,
+      int floor,
+      IntSupplier stored,
+      Limit limit,
+      Supplier<Set<String>> others,
+      Peers peers,
+      Supplier<Optional<String>> leader,
+      IntFunction<CompletableFuture<?>> raise,
+      Scheduler scheduler) {
+    this.self = self;
+    this.floor = floor;
+    this.stored = stored;
+    this.limit = limit;
+    this.others = others;
+    this.peers = peers;
+    this.leader = leader;
+    this.raise = raise;
+    this.scheduler = scheduler;
+  }
+
+  /** For a replica that raises the level only as the leader. */
+  public GroupLevel(
+      String self,
+      IntSupplier stored,
       Limit limit,
       Supplier<Set<String>> others,
       Peers peers,
       BooleanSupplier leads,
       IntFunction<CompletableFuture<?>> raise,
       Scheduler scheduler) {
-    this.self = self;
-    this.stored = stored;
-    this.limit = limit;
-    this.others = others;
-    this.peers = peers;
-    this.leads = leads;
-    this.raise = raise;
-    this.scheduler = scheduler;
-  }
-
-  /** The level of a group on other nodes; these nodes raise the level. */
-  public static GroupLevel remote(
-      Stored stored, Supplier<Set<String>> nodes, Peers peers, Scheduler scheduler) {
-    return new GroupLevel(
-        "",
+    this(
+        self,
+        FeatureLevel.FLOOR,
         stored,
-        Limit.NONE,
-        nodes,
+        limit,
+        others,
         peers,
-        () -> false,
-        to -> CompletableFuture.completedFuture(null),
+        () -> Optional.of(self).filter(id -> leads.getAsBoolean()),
+        raise,
         scheduler);
   }
 
   /** The level to which this replica lets its group rise, as it tells the other members. */
   public int allowed() {
-    return has(FeatureLevel.NEWEST) ? FeatureLevel.NEWEST : Math.max(reached, limit.level());
+    return has(FeatureLevel.NEWEST)
+        ? FeatureLevel.NEWEST
+        : Math.max(Math.max(floor, reached), limit.level());
   }
 
   /** The members that keep the group below the newest level, each with its reason; may be empty. */
   public String obstacles() {
-    return has(FeatureLevel.NEWEST) ? "" : describe(below(FeatureLevel.NEWEST));
-  }
-
-  /**
-   * The nodes that answer with a release that lacks this format of tables; blocks. The format is no
-   * feature level, because a table can leave it again.
-   */
-  public List<String> nodesWithoutTableFormat(int format, Deadline deadline) {
-    if (limit instanceof Limit.Follow follow) {
-      return follow.first().nodesWithoutTableFormat(format, deadline);
-    }
-    long millis = Math.min(RELEASE_MILLIS, deadline.remainingMillis() / 2);
-    MemberLookup lookup = new MemberLookup(peers, scheduler, Math.max(1, millis));
-    var asked = others.get().stream().map(lookup::ask).toList();
-    return asked.stream()
-        .flatMap(each -> Waiting.until(deadline, each, UnavailableException::new).answer().stream())
-        .filter(answer -> answer.tableFormat() < format)
-        .map(PeerAnswer.Members::self)
-        .distinct()
-        .sorted()
-        .toList();
+    return has(FeatureLevel.NEWEST)
+        ? ""
+        : describe(below(has(floor) ? FeatureLevel.NEWEST : floor));
   }
 
   /** Starts the polling; call once. Polling ends with the timer. */
@@ -197,63 +191,19 @@ public final class GroupLevel {
   /** Whether the group's log may hold the commands of this level. */
   public boolean has(int level) {
     if (reached < level) {
-      reached = stored.known();
+      int known = stored.getAsInt();
+      if (known > reached) {
+        reached = known;
+        scheduler.leaderSignal().announce(); // to the writes that wait
+      }
     }
     return reached >= level;
   }
 
-  /** Whether {@link #has(int)} may deny a level only because nobody has answered yet. */
-  public boolean isPending() {
-    return stored.isPending();
-  }
-
-  /** Like {@link #has(int)}, for a thread that may wait, see {@link Stored#asked}. */
-  public boolean has(int level, Deadline deadline) {
-    return has(level) || stored.asked(deadline) >= level;
-  }
-
-  /**
-   * Like {@link #has(int, Deadline)}, but gives a new group the moment after its first election in
-   * which its level rises. Calls after that moment do not wait.
-   *
-   * @param awaitLeader returns when the group has a leader, or throws
-   */
-  public boolean hasOrGets(int level, Deadline deadline, Runnable awaitLeader) {
-    boolean isHeldHere = limit instanceof Limit.Hold && limit.level() < level;
-    if (!has(level, deadline) && !isHeldHere) {
-      if (rise == null) {
-        awaitLeader.run();
-        rise = scheduler.deadline(RISE);
-      }
-      Deadline end = deadline.anew().atMost(rise.remainingMillis());
-      while (!has(level) && !end.hasPassed()) {
-        scheduler.pause(POLL_NANOS, "while raising the feature level");
-      }
-    }
-    return has(level);
-  }
-
-  /**
-   * Completes when the group has the level. Fails at the deadline, with UpgradeIncompleteException
-   * if members are too old for it, or hold a lower level.
-   */
-  public CompletableFuture<Void> reach(int level, Deadline deadline) {
-    CompletableFuture<Void> end = new CompletableFuture<>();
-    await(level, deadline, end);
-    return end;
-  }
-
-  private void await(int level, Deadline deadline, CompletableFuture<Void> end) {
-    try {
-      if (has(level)) {
-        end.complete(null);
-      } else if (deadline.hasPassed()
-          || scheduler.after(POLL_NANOS, () -> await(level, deadline, end)) == null) {
-        end.completeExceptionally(refusal(below(level)));
-      }
-    } catch (RuntimeException e) { // the store is closed, or has failed
-      end.completeExceptionally(e);
-    }
+  @Override
+  public Optional<KvException> obstacleTo(int level) {
+    int needed = Math.max(floor, level);
+    return has(needed) ? Optional.empty() : Optional.of(refusal(below(needed)));
   }
 
   /**
@@ -292,10 +242,13 @@ public final class GroupLevel {
 
   /* An additional group waits for the first group before it waits for its own members. */
   private SortedMap<String, Offer> below(int level) {
-    if (limit instanceof Limit.Follow follow && !follow.first().has(level)) {
+    SortedMap<String, Offer> found = new TreeMap<>(offers);
+    if (level <= floor) {
+      found.values().removeIf(offer -> !offer.isOlderThan(floor));
+      return found;
+    } else if (limit instanceof Limit.Follow follow && !follow.first().has(level)) {
       return follow.first().below(level);
     }
-    SortedMap<String, Offer> found = new TreeMap<>(offers);
     found.put(self, new Offer(allowed(), FeatureLevel.NEWEST));
     found.values().removeIf(offer -> offer.allowed() >= level);
     return found;
@@ -309,10 +262,7 @@ public final class GroupLevel {
 
   private static KvException refusal(SortedMap<String, Offer> members) {
     if (members.isEmpty()) {
-      return new UnavailableException(
-          "cannot run this operation yet: the group has not agreed on a feature level. Try again"
-              + " when the group has a stable leader; nothing was written",
-          null);
+      return new UnavailableException("the group has not raised its feature level yet", null);
     }
     boolean isHeld = members.values().stream().allMatch(offer -> offer.allowed() < offer.known());
     return new UpgradeIncompleteException(
@@ -330,31 +280,44 @@ public final class GroupLevel {
   private void poll() {
     if (has(FeatureLevel.NEWEST)) {
       return;
-    } else if (limit instanceof Limit.Follow && has(limit.level())) {
+    } else if (limit instanceof Limit.Follow && has(allowed())) {
       scheduler.atNextTick(FOLLOW_NANOS, this::poll);
       return;
     }
-    CompletableFuture<Void> unused =
+    long news = scheduler.leaderSignal().count();
+    CompletableFuture<Boolean> unused =
         askAll()
             .thenCompose(this::raiseAsAllowed)
-            .handle(
-                (nothing, e) -> { // any failure is retried
-                  scheduler.later(isAllowedByAll() ? SOON_NANOS : PERIOD_NANOS, this::poll);
-                  return null;
-                });
+            .handle((nothing, e) -> isDue()) // any failure is retried
+            .thenApply(
+                isDue ->
+                    scheduler
+                        .leaderSignal()
+                        .await(news, isDue ? SOON_NANOS : PERIOD_NANOS, this::poll));
   }
 
-  private boolean isAllowedByAll() {
-    return offers.values().stream().allMatch(offer -> offer.allowed() > reached)
-        && (limit instanceof Limit.Follow || limit.level() > reached);
+  /* The level to which the answers of the last round let the group rise. */
+  private int target() {
+    if (!has(floor)) {
+      return below(floor).isEmpty() ? floor : reached;
+    }
+    return offers.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
+  }
+
+  private boolean isDue() {
+    return !has(target()) && leader.get().isPresent();
   }
 
   private CompletableFuture<?> raiseAsAllowed(SortedMap<String, Offer> reported) {
     offers = reported;
-    int level = reported.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
-    return has(level) || !leads.getAsBoolean()
-        ? CompletableFuture.completedFuture(null)
-        : raise.apply(level);
+    return isDue() && isOwnTurn() ? raise.apply(target()) : CompletableFuture.completedFuture(null);
+  }
+
+  private boolean isOwnTurn() {
+    if (leadersTurn == null) {
+      leadersTurn = scheduler.deadline(LEADERS_TURN);
+    }
+    return leader.get().equals(Optional.of(self)) || (!has(floor) && leadersTurn.hasPassed());
   }
 
   private CompletableFuture<SortedMap<String, Offer>> askAll() {

@@ -62,9 +62,7 @@ public record Newcomer(String id, String address) {
       boolean willGreet,
       Response<PeerAnswer.Members> response) {
     PeerAnswer.Members reply = response.answer().orElse(null);
-    if (response.isInvalid()) {
-      throw refused("runs version 0.1, which cannot join a group: upgrade it first");
-    } else if (reply == null) {
+    if (reply == null) {
       throw new UnavailableException(
           "replica " + id + " does not answer at " + address + " yet: " + response.why(),
           response.failure().orElse(null));

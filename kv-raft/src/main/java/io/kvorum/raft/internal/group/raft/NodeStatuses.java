@@ -63,7 +63,7 @@ public final class NodeStatuses {
             ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
         .thenApply(
             response ->
-                response.isAnswered() || response.isInvalid()
+                response.isAnswered()
                     ? response.answer().stream()
                         .flatMap(reasons)
                         .flatMap(Optional::stream)

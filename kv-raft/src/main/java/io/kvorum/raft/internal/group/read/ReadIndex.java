@@ -4,6 +4,6 @@ package io.kvorum.raft.internal.group.read;
 /**
  * The log index whose state a read must see.
  *
- * @param term of the leader that has named it; 0 from releases before 0.7
+ * @param term of the leader that has named it
  */
 public record ReadIndex(long term, long index) {}

@@ -53,12 +53,11 @@
  * refuses all votes until then, also after a restart. So until the shortest promise of a majority
  * has run out, counted from the beginning of the round and with a quarter left as margin, no other
  * leader is elected. Only the leader's own step into a later term ends the promises early, which is
- * how leadership is handed over. A leader also gives up its lease before a hand-over, because a
- * successor of 0.3 does not wait for that. The lease is checked after the call began and after the
- * commit index was taken, so the argument above holds with the moment of that check in the place of
- * the round; any event between the check and the read of the store does no harm, because a write
- * that is acknowledged by then was not acknowledged when the call began. The assumptions stand in
- * {@link io.kvorum.api.ReadOptions#lease}.
+ * how leadership is handed over. A leader also gives up its lease before a hand-over. The lease is
+ * checked after the call began and after the commit index was taken, so the argument above holds
+ * with the moment of that check in the place of the round; any event between the check and the read
+ * of the store does no harm, because a write that is acknowledged by then was not acknowledged when
+ * the call began. The assumptions stand in {@link io.kvorum.api.ReadOptions#lease}.
  *
  * <p><b>Entries that a read may pass.</b> A replica notes what each entry may change when it
  * appends it ({@code UnappliedEntries}). A read that knows its keys does not wait for its index if

@@ -41,7 +41,7 @@ final class KeyWaitCoordinator {
   /** How long a key counts as contended after a node has lost in its own turn. */
   private static final long CONTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The end of a turn with this number reports a conflict. Releases before 0.6 ignore it. */
+  /** The end of a turn with this number reports a conflict. */
   private static final long NO_TURN = 0;
 
   private final LeaderRoute route;

@@ -56,9 +56,6 @@ final class Forwarder {
   /** The most bytes of several commands in one message; that many do not wait. */
   static final int BATCH_BYTES = 64 * 1024;
 
-  /** For this long a leader that has refused a batch gets none; then it may have been upgraded. */
-  static final long OLD_RELEASE_NANOS = TimeUnit.SECONDS.toNanos(10);
-
   private final Peers peers;
   private final String leader;
   private final Supplier<String> waiter;
@@ -72,7 +69,6 @@ final class Forwarder {
   private long lastSent;
   private int expected; // commands that were answered, and have no successor yet
   private long expectedUntil;
-  private long batchesFrom;
   private boolean hasAlarm;
   private boolean sending; // a thread is sending, and checks again before it leaves
 
@@ -86,8 +82,7 @@ final class Forwarder {
     this.peers = peers;
     this.leader = leader;
     this.scheduler = scheduler;
-    this.batchesFrom = scheduler.nanos();
-    this.lastSent = batchesFrom - DISTANCE_NANOS;
+    this.lastSent = scheduler.nanos() - DISTANCE_NANOS;
   }
 
   /** Sends the command now, or with others in a moment. */
@@ -134,18 +129,16 @@ final class Forwarder {
   /* Null when no command is left, or they wait for more. */
   private synchronized @Nullable Message next() {
     long now = scheduler.nanos();
-    boolean takesBatches = now - batchesFrom >= 0;
     endLateGathering(now);
     if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
         || waitingBytes >= BATCH_BYTES
-        || waiting.size() >= PeerRequest.SubmitAll.MOST
-        || !takesBatches) {
+        || waiting.size() >= PeerRequest.SubmitAll.MOST) {
       due = waiting.size();
     }
     if (due > 0) {
       unanswered++;
       lastSent = now;
-      return firstThatFit(takesBatches ? PeerRequest.SubmitAll.MOST : 1);
+      return firstThatFit();
     }
     if (!waiting.isEmpty() && !hasAlarm) {
       hasAlarm = true;
@@ -162,12 +155,12 @@ final class Forwarder {
     }
   }
 
-  private Message firstThatFit(int most) {
+  private Message firstThatFit() {
     List<Attempt> attempts = new ArrayList<>();
     long bytes = 0;
     long shortest = Long.MAX_VALUE;
     long longest = 0;
-    while (!waiting.isEmpty() && attempts.size() < most) {
+    while (!waiting.isEmpty() && attempts.size() < PeerRequest.SubmitAll.MOST) {
       int size = waiting.element().command().mostBytes();
       long millis = waiting.element().timeoutMillis();
       bytes += size;
@@ -243,11 +236,7 @@ final class Forwarder {
   private void tell(List<Attempt> sent, PeerAnswer answer, @Nullable Throwable error) {
     if (error != null) {
       sent.forEach(attempt -> attempt.failed(CompletionCause.of(error)));
-    } else if (sent.size() > 1 && PeerAnswer.Answers.areUnknownTo(answer)) {
-      synchronized (this) { // a release before 0.4, which has done nothing
-        batchesFrom = scheduler.nanos() + OLD_RELEASE_NANOS;
-      }
-      sent.forEach(this::add);
+
     } else {
       List<Response<PeerAnswer.Applied>> each = PeerAnswer.Answers.toEach(sent.size(), answer);
       for (int i = 0; i < sent.size(); i++) {

@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -68,6 +69,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private final Submitter submitter;
   private final Kind kind;
   private final ByteString content;
+  private final Submitter.Condition condition;
   private final Deadline deadline;
   private final Runnable left;
   private final SubmissionState progress = new SubmissionState();
@@ -78,6 +80,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       Platform.HAS_FLIGHT_RECORDER && FlightRecorder.isInitialized() ? WriteEvent.begun() : null;
   private final long begun;
   private volatile @Nullable CompletableFuture<Boolean> callInDoubt;
+  private volatile @Nullable KvException unmet; // of the condition, at the last attempt
   private volatile long newsSeen; // before the last attempt
   private @Nullable EntryTimes entry; // of the thread that settles it
 
@@ -85,10 +88,17 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
    * @param content a request if it is to be numbered, else a command
    * @param left called once, when the command is not in flight any more
    */
-  Submission(Submitter submitter, Kind kind, ByteString content, Deadline deadline, Runnable left) {
+  Submission(
+      Submitter submitter,
+      Kind kind,
+      ByteString content,
+      Submitter.Condition condition,
+      Deadline deadline,
+      Runnable left) {
     this.submitter = submitter;
     this.kind = kind;
     this.content = content;
+    this.condition = condition;
     this.deadline = deadline;
     this.left = left;
     this.begun = submitter.scheduler().nanos();
@@ -133,9 +143,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       refuse(denial.get());
       return;
     }
-    CommandPart command = command();
+    CommandPart command = meetsCondition() ? command() : null;
     if (command == null) {
-      return; // it has asked for a number, or needs none any more
+      return; // it waits, has asked for a number, or needs none any more
     }
     try {
       submitter.reserve().check(kind, content); // again: an earlier attempt may be long ago
@@ -157,6 +167,21 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     } else {
       forward(command, leader.get());
     }
+  }
+
+  private boolean meetsCondition() {
+    KvException found;
+    try {
+      found = condition.obstacle().orElse(null);
+    } catch (RuntimeException e) { // the store is closed, or has failed
+      refuse(e);
+      return false;
+    }
+    unmet = found;
+    if (found != null) {
+      tryLater(String.valueOf(found.getMessage()));
+    }
+    return found == null;
   }
 
   private void propose(CommandPart command) {
@@ -391,8 +416,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     String problem = progress.problem().replace(NOT_PROPOSED, "").replace(MAY_COMMIT, "");
     String cause =
         route.absence().orElse(route.leader().isEmpty() ? "no leader is known" : problem);
-    KvException unused =
-        end(new UnavailableException(cause + NOT_PROPOSED, null), cause + MAY_COMMIT, null);
+    KvException ifNowhere =
+        unmet instanceof UpgradeIncompleteException upgrade
+            ? upgrade
+            : new UnavailableException(cause + NOT_PROPOSED, null);
+    KvException unused = end(ifNowhere, cause + MAY_COMMIT, null);
   }
 
   /* Ends the call as never proposed if that is certain, else with an unknown outcome. */

@@ -48,6 +48,15 @@ public final class Submitter {
 
   private static final long AWAITS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Something that a command waits for before each attempt. Any thread; never blocks. */
+  public interface Condition {
+    /** Always holds. */
+    Condition NONE = Optional::empty;
+
+    /** Why the command must wait; empty if it need not. */
+    Optional<KvException> obstacle();
+  }
+
   private final LeaderRoute route;
   private final Scheduler scheduler;
   private final WriteAdmission inFlight;
@@ -120,26 +129,15 @@ public final class Submitter {
    * @throws io.kvorum.api.DiskFullException if this disk has no room, see {@link ReserveGate}
    * @throws io.kvorum.api.OverloadedException if too much is under way
    */
-  public PendingWrite write(ByteString request, Deadline deadline) {
-    return admit(
-        Submission.Kind.NUMBERED, request, request.size() + CommandPart.NUMBER_BYTES, deadline);
+  public PendingWrite write(ByteString request, Condition condition, Deadline deadline) {
+    int bytes = request.size() + CommandPart.NUMBER_BYTES;
+    return admit(Submission.Kind.NUMBERED, request, bytes, condition, deadline);
   }
 
   /**
-   * As {@link #write}, once a condition holds. Waiting writes have the same limits as writes in
-   * flight, but are counted apart: they must not keep out the writes that need not wait.
-   *
-   * @param condition asked only if the write may wait; must end by the deadline, and not throw
-   * @throws OverloadedException if too much is waiting
-   */
-  public PendingWrite writeAfter(
-      Supplier<CompletableFuture<Void>> condition, ByteString request, Deadline deadline) {
-    return writeAfter(
-        request.size(), () -> condition.get().thenApply(nothing -> request), deadline);
-  }
-
-  /**
-   * Submits a write later, with a request that is known only after the wait.
+   * Submits a write later, with a request that is known only after the wait. Waiting writes have
+   * the same limits as writes in flight, but are counted apart: they must not keep out the writes
+   * that need not wait.
    *
    * @param heldBytes of memory that the write takes while it waits
    */
@@ -149,7 +147,7 @@ public final class Submitter {
     CompletableFuture<ByteString> known =
         request.get().whenComplete((bytes, error) -> delayed.leave(heldBytes));
     return new DelayedWrite(
-        known.thenAccept(bytes -> {}), () -> write(Blocking.join(known), deadline));
+        known.thenAccept(bytes -> {}), () -> write(Blocking.join(known), Condition.NONE, deadline));
   }
 
   /**
@@ -172,7 +170,8 @@ public final class Submitter {
    * Submits a command that does no harm when it is carried out twice, and throws as {@link #write}.
    */
   public CompletableFuture<Reply> submit(ByteString command, Deadline deadline) {
-    return admit(Submission.Kind.REPEATABLE, command, command.size(), deadline).reply();
+    return admit(Submission.Kind.REPEATABLE, command, command.size(), Condition.NONE, deadline)
+        .reply();
   }
 
   /**
@@ -181,12 +180,13 @@ public final class Submitter {
    */
   public CompletableFuture<Reply> submitHere(ByteString command, Deadline deadline) {
     try {
-      return admit(Submission.Kind.FORWARDED, command, command.size(), deadline).reply();
+      return admit(Submission.Kind.FORWARDED, command, command.size(), Condition.NONE, deadline)
+          .reply();
     } catch (OverloadedException | DiskFullException e) {
       if (Urgency.is(command, request -> true)) {
         return urgentHere(command, deadline);
       } else if (e instanceof OverloadedException && Commands.isLease(command)) {
-        return beside(Submission.Kind.FORWARDED, command, deadline);
+        return beside(Submission.Kind.FORWARDED, command, Condition.NONE, deadline);
       }
       throw e;
     }
@@ -201,25 +201,36 @@ public final class Submitter {
    * Submits a batch of a lease. The batch is accepted even beyond the in-flight limits: a lease has
    * one batch under way at a time, and loses its locks if that waits.
    */
-  public CompletableFuture<Reply> lease(ByteString command, Deadline deadline) {
-    return beside(command, deadline);
+  public CompletableFuture<Reply> lease(
+      ByteString command, Condition condition, Deadline deadline) {
+    return beside(Submission.Kind.REPEATABLE, command, condition, deadline);
   }
 
   /**
    * Submits a short command that others wait for, see {@link Urgency}. The command is accepted even
    * beyond the in-flight limits, and while the disk is low.
    */
+  public CompletableFuture<Reply> urgent(
+      ByteString command, Condition condition, Deadline deadline) {
+    return beside(Submission.Kind.URGENT, command, condition, deadline);
+  }
+
+  /** As {@link #urgent(ByteString, Condition, Deadline)}, for an entry that any log takes. */
   public CompletableFuture<Reply> urgent(ByteString command, Deadline deadline) {
-    return beside(Submission.Kind.URGENT, command, deadline);
+    return urgent(command, Condition.NONE, deadline);
   }
 
   /** As {@link #urgent}, but only if this replica leads, and at most once. */
   public CompletableFuture<Reply> urgentHere(ByteString command, Deadline deadline) {
-    return beside(Submission.Kind.FORWARDED_URGENT, command, deadline);
+    return beside(Submission.Kind.FORWARDED_URGENT, command, Condition.NONE, deadline);
   }
 
   private Submission admit(
-      Submission.Kind kind, ByteString content, int commandBytes, Deadline deadline) {
+      Submission.Kind kind,
+      ByteString content,
+      int commandBytes,
+      Condition condition,
+      Deadline deadline) {
     checkLength(commandBytes, maxCommandBytes);
     Supplier<KvException> reason = stopped;
     if (reason != null) {
@@ -227,17 +238,19 @@ public final class Submitter {
     }
     reserve.check(kind, content);
     inFlight.enter(commandBytes);
-    return start(new Submission(this, kind, content, deadline, () -> inFlight.leave(commandBytes)));
+    return start(
+        new Submission(
+            this, kind, content, condition, deadline, () -> inFlight.leave(commandBytes)));
   }
 
   /* The few commands of the sessions themselves: writes wait for them, so they cannot wait too. */
   private CompletableFuture<Reply> beside(ByteString command, Deadline deadline) {
-    return beside(Submission.Kind.REPEATABLE, command, deadline);
+    return beside(Submission.Kind.REPEATABLE, command, Condition.NONE, deadline);
   }
 
   private CompletableFuture<Reply> beside(
-      Submission.Kind kind, ByteString command, Deadline deadline) {
-    return start(new Submission(this, kind, command, deadline, () -> {})).reply();
+      Submission.Kind kind, ByteString command, Condition condition, Deadline deadline) {
+    return start(new Submission(this, kind, command, condition, deadline, () -> {})).reply();
   }
 
   private Submission start(Submission submission) {

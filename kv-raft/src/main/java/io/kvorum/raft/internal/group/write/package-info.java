@@ -10,8 +10,7 @@
  *
  * <p>A shared message changes nothing for a command. The leader authorizes, counts and answers each
  * by itself, and proposes them together. A lone command does not wait, and no command waits for
- * more than a millisecond. Leases, urgent commands and long commands go alone. A leader of a
- * release before 0.4 refuses a shared message unread, and then gets one message for each command.
+ * more than a millisecond. Leases, urgent commands and long commands go alone.
  *
  * <p>When a command is certainly in no log. Ratis answers "not the leader" both before an entry is
  * appended and after (a leader that steps down says it to every request it still holds), so its

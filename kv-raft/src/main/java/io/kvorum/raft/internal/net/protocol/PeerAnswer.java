@@ -38,11 +38,6 @@ public sealed interface PeerAnswer {
           ? all.each.stream().map(one -> Response.of(Applied.class, one)).toList()
           : Collections.nCopies(commands, Response.of(Applied.class, answer));
     }
-
-    /** Whether a message of several commands was refused unread, as a release before 0.4 does. */
-    public static boolean areUnknownTo(PeerAnswer answer) {
-      return Response.of(Answers.class, answer).isInvalid();
-    }
   }
 
   /**
@@ -55,14 +50,9 @@ public sealed interface PeerAnswer {
   /**
    * A read may be served once this log index is applied.
    *
-   * @param term of the leader; 0 from releases before 0.7
+   * @param term of the leader
    */
-  record Index(long index, long term) implements PeerAnswer {
-    /** Without a term. */
-    public Index(long index) {
-      this(index, 0);
-    }
-  }
+  record Index(long index, long term) implements PeerAnswer {}
 
   /**
    * The leader's decision about a read lease.
@@ -101,9 +91,9 @@ public sealed interface PeerAnswer {
       return new Refused(Status.of(refusal, why).toBuilder().setAccessDenied(true).build());
     }
 
-    /** Whether the sender's certificate was refused. Nodes up to 0.4 say that only in words. */
+    /** Whether the sender's certificate was refused. */
     public boolean isAccessDenied() {
-      return status.getAccessDenied() || why().contains("the access rule does not allow");
+      return status.getAccessDenied();
     }
 
     /** What the asker may conclude. */
@@ -173,28 +163,13 @@ public sealed interface PeerAnswer {
    *
    * @param group id of the Raft group, which follows from the name of the cluster
    * @param self the answering replica
-   * @param level as in {@link Clock}
+   * @param level the highest feature level that its release knows
    * @param members by name
-   * @param start of the answering replica, as in {@link PeerRequest.HandshakeRequest}; empty if it
-   *     is of release 0.3 or older
-   * @param tableFormat the newest format of a table's schema that its release knows; 0 before 0.8
+   * @param start of the answering replica, as in {@link PeerRequest.HandshakeRequest}
    */
   record Members(
-      UUID group,
-      String self,
-      int level,
-      SortedMap<String, GroupMember> members,
-      String start,
-      int tableFormat)
+      UUID group, String self, int level, SortedMap<String, GroupMember> members, String start)
       implements PeerAnswer {
-
-    /** The table format of this release. */
-    public static final int TABLE_FORMAT = 2;
-
-    /** As a replica of release 0.3 answers. */
-    public Members(UUID group, String self, int level, SortedMap<String, GroupMember> members) {
-      this(group, self, level, members, "", 0);
-    }
 
     /** Whether the answering replica leads. A follower's list may be outdated. */
     public boolean isFromLeader() {
@@ -222,8 +197,7 @@ public sealed interface PeerAnswer {
   /**
    * The status of the answering replica.
    *
-   * @param facts the status as release 0.3 reads it, and the facts of a node that forms a cluster.
-   *     The asker ignores names that it does not know.
+   * @param facts of a node that forms a cluster. The asker ignores names that it does not know.
    */
   record NodeStatus(NodeStatusProto status, Map<String, String> facts) implements PeerAnswer {
 
@@ -237,14 +211,21 @@ public sealed interface PeerAnswer {
       facts = Map.copyOf(facts);
     }
 
-    /** With the facts that follow from the status. */
+    /** Without facts. */
     public NodeStatus(NodeStatusProto status) {
-      this(status, StatusFacts.write(status));
+      this(status, Map.of());
     }
 
     /** With the status that follows from the facts. */
     public NodeStatus(Map<String, String> facts) {
-      this(StatusFacts.read(facts), facts);
+      this(statusOf(facts), facts);
+    }
+
+    private static NodeStatusProto statusOf(Map<String, String> facts) {
+      NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
+      Optional.ofNullable(facts.get(BEHIND)).ifPresent(status::setBehind);
+      Optional.ofNullable(facts.get(UNFIT)).ifPresent(status::setUnfit);
+      return status.build();
     }
 
     /** Why the replica has not caught up; empty if it has. */

@@ -29,8 +29,7 @@ public sealed interface PeerRequest {
    * @param timeoutMillis how long the asker will wait
    * @param mayForward whether a follower passes it on to the leader, perhaps more than once. If
    *     not, only a leader proposes it, at most once
-   * @param waiter the sender, if its replica is to hear of the commit at once; else empty. Releases
-   *     before 0.9 ignore it
+   * @param waiter the sender, if its replica is to hear of the commit at once; else empty.
    */
   record Submit(ByteString command, long timeoutMillis, boolean mayForward, String waiter)
       implements Expects<PeerAnswer.Applied> {
@@ -46,10 +45,7 @@ public sealed interface PeerRequest {
     }
   }
 
-  /**
-   * Several {@link Submit}s in one message. Releases before 0.4 refuse it as {@link
-   * Refusal#INVALID}, and do nothing.
-   */
+  /** Several {@link Submit}s in one message. */
   record SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward, String waiter)
       implements Expects<PeerAnswer.Answers> {
 
@@ -86,8 +82,7 @@ public sealed interface PeerRequest {
    * @param asker the asking replica, which is sent the commit index at once
    * @param timeoutMillis how long the asker will wait
    * @param byLease whether the leader's lease is enough of a confirmation
-   * @param term what the asker would answer to a {@link TermProbe}, which it may spare; version 0.1
-   *     refuses a question with a term as {@link Refusal#INVALID}
+   * @param term what the asker would answer to a {@link TermProbe}, which it may spare
    */
   record ReadIndex(String asker, long timeoutMillis, boolean byLease, OptionalLong term)
       implements Expects<PeerAnswer.Index> {
@@ -99,7 +94,7 @@ public sealed interface PeerRequest {
   }
 
   /**
-   * About a read lease. Sent only in a group of feature level 5 or above.
+   * About a read lease.
    *
    * @param holder the replica whose lease it is
    * @param start of that replica, as in its greeting
@@ -126,21 +121,17 @@ public sealed interface PeerRequest {
    */
   record Transfer(String to, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
 
-  /**
-   * I am about to hand leadership over to this replica: get ready. Releases before 0.5 refuse it as
-   * {@link Refusal#INVALID}.
-   */
+  /** I am about to hand leadership over to this replica: get ready. */
   record PrepareHandOver(String successor) implements Expects<PeerAnswer.Done> {}
 
   /**
-   * I have started: do you know a later start of mine, and what is your term? Answered with {@link
-   * PeerAnswer.HandshakeResponse}, by version 0.1 with {@link Refusal#INVALID}.
+   * I have started: do you know a later start of mine, and what is your term?
    *
    * @param start as {@code io.kvorum.raft.internal.group.member.Incarnation} writes it
    * @param isAdmitted whether the asker believes that its directory holds all its promises
    * @param members names of the members of the asker's group
    * @param address where the asker is reached
-   * @param earlier starts of the asker's directory before this start; releases before 0.4 send none
+   * @param earlier starts of the asker's directory before this start
    */
   record HandshakeRequest(
       String asker,
@@ -158,17 +149,13 @@ public sealed interface PeerRequest {
     }
   }
 
-  /**
-   * What does the clock of your host say, and what can your release do? Answered with {@link
-   * PeerAnswer.Clock}, by version 0.1 with {@link Refusal#INVALID}.
-   */
+  /** What does the clock of your host say, and what can your release do? */
   record Clock() implements Expects<PeerAnswer.Clock> {}
 
   /**
-   * Who are the members of your group? Answered with {@link PeerAnswer.Members}, by version 0.1
-   * with {@link Refusal#INVALID}, as the next two.
+   * Who are the members of your group?
    *
-   * @param waitMillis for so long, answer only when you lead; releases before 0.5 do not wait
+   * @param waitMillis for so long, answer only when you lead
    */
   record AskMembers(long waitMillis) implements Expects<PeerAnswer.Members> {
     /** To be answered at once. */
@@ -177,10 +164,7 @@ public sealed interface PeerRequest {
     }
   }
 
-  /**
-   * Have you caught up, and are you fit to lead? Answered from memory with {@link
-   * PeerAnswer.NodeStatus}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
-   */
+  /** Have you caught up, and are you fit to lead? Answered from memory . */
   record AskNodeStatus() implements Expects<PeerAnswer.NodeStatus> {}
 
   /**
@@ -244,8 +228,7 @@ public sealed interface PeerRequest {
   record CloseTimestamp() implements Expects<PeerAnswer.Closed> {}
 
   /**
-   * About turns of transactions on a contended key. Answered with {@link PeerAnswer.Done}, by
-   * versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   * About turns of transactions on a contended key.
    *
    * @param number names the turn; drawn at random by the node that takes it
    * @param ageNanos for {@link Step#TAKE}: how long ago the oldest call began that waits for the
@@ -296,9 +279,7 @@ public sealed interface PeerRequest {
   record HoldsBlobs(long index, long upload) implements Expects<PeerAnswer.Done> {}
 
   /**
-   * Heartbeats of Raft for several groups of your node, one for each. Answered with {@link
-   * PeerAnswer.Heartbeats}, or a refusal by a node that does not know them. The request is for no
-   * group.
+   * Heartbeats of Raft for several groups of your node, one for each. The request is for no group.
    *
    * @param beats each a request to append nothing, as Ratis writes it
    */

@@ -54,6 +54,9 @@ public final class Wire {
   private static final List<PeerAnswer.ReadLease.Verdict> VERDICTS =
       List.of(PeerAnswer.ReadLease.Verdict.values());
 
+  /** A node of 0.10 declares an index over elements only if all nodes report this. */
+  private static final int TABLE_FORMAT = 2;
+
   private Wire() {}
 
   /** Whether a message is of this version. */
@@ -407,7 +410,7 @@ public final class Wire {
             .setGroup(id(response.group()))
             .setSelf(response.self())
             .setLevel(response.level())
-            .setTableFormat(response.tableFormat())
+            .setTableFormat(TABLE_FORMAT)
             .setIncarnation(response.start());
     for (GroupMember member : response.members().values()) {
       MembersProto.Member.Builder one =
@@ -460,10 +463,8 @@ public final class Wire {
           new PeerAnswer.Clock(proto.getClock().getFirst(), (int) proto.getClock().getSecond());
       case MEMBERS -> members(proto.getMembers());
       case CONDITION ->
-          proto.getCondition().hasStatus()
-              ? new PeerAnswer.NodeStatus(
-                  proto.getCondition().getStatus(), proto.getCondition().getFactsMap())
-              : new PeerAnswer.NodeStatus(proto.getCondition().getFactsMap());
+          new PeerAnswer.NodeStatus(
+              proto.getCondition().getStatus(), proto.getCondition().getFactsMap());
       case CHECKSUMS -> checksums(proto.getChecksums());
       case CLOSED ->
           new PeerAnswer.Closed(proto.getClosed().getFirst(), proto.getClosed().getSecond());
@@ -520,12 +521,7 @@ public final class Wire {
       throw new IOException("malformed member list: the group id is missing");
     }
     return new PeerAnswer.Members(
-        group,
-        name(proto.getSelf()),
-        proto.getLevel(),
-        members,
-        name(proto.getIncarnation()),
-        proto.getTableFormat());
+        group, name(proto.getSelf()), proto.getLevel(), members, name(proto.getIncarnation()));
   }
 
   // ---- frames --------------------------------------------------------------------------------

@@ -77,7 +77,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     private final PeerStream work;
     private final PeerStream writes;
     private final PeerStream brief;
-    private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
+    private @Nullable PeerStream bulk; // guarded by this
     private @Nullable PeerStream leases; // guarded by this
 
     Streams(Dialling dialling, String address, int longestMessage, Consumer<Throwable> ended) {

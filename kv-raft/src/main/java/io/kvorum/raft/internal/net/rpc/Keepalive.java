@@ -22,9 +22,8 @@ import org.jspecify.annotations.Nullable;
 public final class Keepalive {
 
   /*
-   * A ping is a stream of Quick without a message, which every release ends at once on the
-   * network's thread. gRPC's own pings are 10 s apart at least, and replicas of 0.1 and 0.2 answer
-   * more than one in five minutes by closing the connection (too_many_pings).
+   * A ping is a stream of Quick without a message, which the peer ends at once on the
+   * network's thread. gRPC's own pings are 10 s  apart at least.
    *
    * Time is counted in polls, so a pause of this process counts for nothing. On a slow line a ping
    * waits behind large messages. So each verdict doubles the grace for the next channel, and prompt

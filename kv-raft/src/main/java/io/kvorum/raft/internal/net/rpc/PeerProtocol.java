@@ -37,7 +37,6 @@ final class PeerProtocol {
 
   /**
    * The header of a call of {@link #WORK} that carries only requests which are {@link #isBrief}.
-   * Releases before 0.7 ignore it.
    */
   static final Metadata.Key<String> BRIEF =
       Metadata.Key.of("kvorum-brief", Metadata.ASCII_STRING_MARSHALLER);

@@ -178,7 +178,8 @@ public final class ReplicaProbe implements ProgressCheck.Group {
   /* A full disk, or the load of another group, says nothing against this replica. */
   private CompletableFuture<Reply> write() {
     return CompletableFuture.completedFuture(Commands.request(EMPTY))
-        .thenCompose(request -> submitter.write(request, deadline()).reply())
+        .thenCompose(
+            request -> submitter.write(request, Submitter.Condition.NONE, deadline()).reply())
         .exceptionallyCompose(
             error -> {
               Throwable cause = CompletionCause.of(error);

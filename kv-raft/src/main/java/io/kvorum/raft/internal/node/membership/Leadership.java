@@ -302,12 +302,8 @@ public final class Leadership {
           links
               .call(peer, new PeerRequest.AskNodeStatus())
               .thenAccept(
-                  response -> {
-                    if (response.isInvalid()) {
-                      reported.put(peer, new PeerAnswer.NodeStatus(Map.of()));
-                    }
-                    response.answer().ifPresent(nodeStatus -> reported.put(peer, nodeStatus));
-                  }));
+                  response ->
+                      response.answer().ifPresent(nodeStatus -> reported.put(peer, nodeStatus))));
     }
     return scheduler
         .orTimeout(

@@ -5,7 +5,6 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
@@ -264,8 +263,7 @@ public final class Membership {
 
   private CompletableFuture<Void> addHere(PeerRequest.AddMember add, AuditEvent event) {
     SortedMap<String, String> from = members.addresses();
-    boolean asLearner =
-        add.asLearner() && keepsLearners && level.getAsInt() >= Request.PLACEMENT_LEVEL;
+    boolean asLearner = add.asLearner() && keepsLearners;
     SortedMap<String, String> others = members.all();
     boolean isMember = others.remove(add.id()) != null;
     if (from.containsKey(add.id()) || (isMember && add.asLearner())) {
@@ -339,14 +337,9 @@ public final class Membership {
   private CompletableFuture<Void> addVoter(Newcomer learner, SortedMap<String, String> from) {
     SortedMap<String, String> to = new TreeMap<>(from);
     to.put(learner.id(), learner.address());
-    boolean mayHaveBlobs = mayHaveBlobs();
-    if (mayHaveBlobs) {
-      memberView.holdBack(learner.id());
-    }
+    memberView.holdBack(learner.id());
     CompletableFuture<Void> end = members.change(from, to).handle(this::settled);
-    if (!mayHaveBlobs) {
-      return end;
-    }
+
     PeerLinks link = links.beyond(learner.address());
     new Promotion(learner, link, server, memberView, scheduler, end).begin();
     return end.whenComplete(
@@ -354,10 +347,6 @@ public final class Membership {
           memberView.release(learner.id());
           link.close();
         });
-  }
-
-  private boolean mayHaveBlobs() {
-    return level.getAsInt() >= Request.PARTS_LEVEL;
   }
 
   private CompletableFuture<Void> removeHere(
@@ -432,9 +421,7 @@ public final class Membership {
 
   /* Up to the newest commit, without the grace of a replica that keeps up. */
   private CompletableFuture<Void> holdBlobs(Set<String> staying) {
-    return mayHaveBlobs()
-        ? new BlobHolders(peers).check(new Voters(staying, Set.of()), server.commitIndex(), 0)
-        : CompletableFuture.completedFuture(null);
+    return new BlobHolders(peers).check(new Voters(staying, Set.of()), server.commitIndex(), 0);
   }
 
   private CompletableFuture<Void> haveCaughtUp(Set<String> reached, Set<String> staying) {

@@ -23,7 +23,7 @@ final class Successors {
   /**
    * A replica that could lead.
    *
-   * @param runsMillis since its start; 0 if it has not said, as releases before 0.5
+   * @param runsMillis since its start
    */
   record Candidate(String id, long entriesBehind, long runsMillis) {
 

@@ -111,12 +111,9 @@ final class ClosedTimestamps {
     if (!server.isReadyLeader() || handOvers.get() > 0) {
       return CompletableFuture.failedFuture(
           new NotLeaderHereException("this replica is not the leader"));
-    } else if (FeatureLevel.of(state.store()) < Request.FOLLOW_LEVEL) {
+    } else if (FeatureLevel.of(state.store()) < FeatureLevel.FLOOR) {
       return CompletableFuture.failedFuture(
-          new UnavailableException(
-              "the group's feature level is too low for this read; upgrade all members"
-                  + " and raise the level",
-              null));
+          new UnavailableException("the group has not raised its feature level yet", null));
     }
     return raiseIfPassed().thenApplyAsync(raised -> close(), state.scheduler()::offEventLoop);
   }

@@ -6,8 +6,6 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.fsm.wire.Reply;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupOutcomes;
@@ -132,11 +130,6 @@ public record LocalGroup(Replica replica) implements GroupClient {
     return isLedHere() && replica.state().applied().applied().term() == replica.server().term()
         ? OptionalLong.of(lastCommitTs())
         : OptionalLong.empty();
-  }
-
-  @Override
-  public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
-    return replica.urgently(request, deadline);
   }
 
   @Override

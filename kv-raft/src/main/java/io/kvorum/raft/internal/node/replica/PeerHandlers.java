@@ -109,8 +109,7 @@ record PeerHandlers(
         replica.server().self(),
         FeatureLevel.NEWEST,
         replica.membership().memberView().seen(),
-        replica.context().directory().identity().start().toString(),
-        PeerAnswer.Members.TABLE_FORMAT);
+        replica.context().directory().identity().start().toString());
   }
 
   private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {

@@ -4,14 +4,14 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.CachedReader;
 import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.function.IntSupplier;
 
 /**
  * The feature level in a replica's store. An event loop gets the last known level while only a wait
  * could tell, as during the install of a checkpoint. Thread-safe.
  */
-final class StoredLevel implements GroupLevel.Stored {
+final class StoredLevel implements IntSupplier {
 
   private final StoreReader store;
   private volatile int last = FeatureLevel.FIRST;
@@ -21,7 +21,7 @@ final class StoredLevel implements GroupLevel.Stored {
   }
 
   @Override
-  public int known() {
+  public int getAsInt() {
     try {
       int level = FeatureLevel.of(Scheduler.isOnEventLoop() ? store.cached() : store);
       last = level;

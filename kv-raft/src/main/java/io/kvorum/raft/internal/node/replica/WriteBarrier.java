@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -188,7 +187,6 @@ public final class WriteBarrier {
         .exceptionallyCompose(
             error ->
                 CompletionCause.of(error) instanceof InvalidArgumentException // by the clock
-                        && FeatureLevel.of(store) >= Request.FOLLOW_LEVEL
                     ? submitter.urgentHere(
                         Commands.of(new Request.Clock(to, Request.Clock.Kind.LEAP)), deadline)
                     : CompletableFuture.failedFuture(error))

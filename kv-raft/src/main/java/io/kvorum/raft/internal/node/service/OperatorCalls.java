@@ -6,12 +6,9 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.fsm.wire.Commands;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.client.group.Relocation;
@@ -23,7 +20,6 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +37,6 @@ public final class OperatorCalls implements AutoCloseable {
 
   private static final int PAGE_BYTES = 1 << 20;
 
-  private final ReplicatedKv kv;
   private final BackupSource backups;
   private final Relocation relocation;
   private final Supplier<Map<String, String>> status;
@@ -55,13 +50,12 @@ public final class OperatorCalls implements AutoCloseable {
    * @param threads may wait for long
    */
   public OperatorCalls(
-      ReplicatedKv kv,
       BackupSource backups,
       Relocation relocation,
       Supplier<Map<String, String>> status,
       Executor threads,
       Scheduler scheduler) {
-    this.kv = kv;
+
     this.backups = backups;
     this.relocation = relocation;
     this.status = status;
@@ -76,7 +70,6 @@ public final class OperatorCalls implements AutoCloseable {
    */
   public void register(Dispatcher dispatcher, ReadCalls reads) {
     dispatcher.onCall(KindCase.REPORT, threads, call -> report());
-    dispatcher.onCall(KindCase.WRITE, threads, call -> write(call.getWrite()));
     dispatcher.onCall(KindCase.CHECKPOINT, (call, caller) -> run(() -> checkpoint(caller)));
     dispatcher.onCall(
         KindCase.ARCHIVE,
@@ -109,19 +102,6 @@ public final class OperatorCalls implements AutoCloseable {
     ResultProto.Builder report = ResultProto.newBuilder();
     status.get().forEach((name, text) -> report.putFacts(name, text.strip().replace('\n', ' ')));
     return report;
-  }
-
-  private ResultProto.Builder write(ByteString command) {
-    List<Request> requests = Commands.decode(command).requests();
-    if (requests.size() != 1
-        || !(requests.get(0) instanceof Request.Write write)
-        || !write.updates().isEmpty()) {
-      throw new InvalidArgumentException("the request must contain exactly one write");
-    }
-    Commit commit = kv.write(write.mutations());
-    return ResultProto.newBuilder()
-        .setTimestamp(commit.timestamp())
-        .setPosition(Protos.pair(commit.position().term(), commit.position().index()));
   }
 
   private ResultProto.Builder checkpoint(Caller caller) {

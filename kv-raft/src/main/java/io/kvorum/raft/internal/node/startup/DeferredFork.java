@@ -13,7 +13,6 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
 import io.kvorum.raft.internal.group.log.StoredLog;
 import io.kvorum.raft.internal.group.log.StoredMembers;
@@ -35,14 +34,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Begins a new history at the first start of a directory that was restored or recovered without
- * beginning a history. Release 0.2 knows no histories, and {@link HistoryFork} begins none below
- * their feature level.
+ * beginning a history. Needed for the directories that 0.2 has restored or recovered, and that 0.4
+ * to 0.10 have restored or recovered below feature level 3.
  *
  * <p>Two files in the directory each hold a decimal timestamp, the last timestamp of the old
  * history:
  *
  * <pre>
- * RESTORED  left by HistoryFork; it counts only until a replica has run on the directory
+ * RESTORED  left by 0.4 to 0.10; it counts only until a replica has run on the directory
  * FORKING   a start has begun the fork; after a crash the next start repeats it
  * </pre>
  */
@@ -61,34 +60,31 @@ public final class DeferredFork {
   private final GroupSettings settings;
   private final Path root;
   private final Path log;
-  private final boolean mayRise;
 
-  private DeferredFork(GroupSettings settings, int allowedLevel) {
+  private DeferredFork(GroupSettings settings) {
     this.settings = settings;
     this.root = settings.dataDir().toAbsolutePath().normalize();
     this.log = DataDirectory.log(root, settings);
-    this.mayRise = allowedLevel >= Request.HISTORY_LEVEL;
-  }
-
-  /** Notes that a directory lacks its fork; durable on return. */
-  static void note(Path root, long parentTs) throws IOException {
-    write(root.resolve(RESTORED), parentTs);
   }
 
   /**
    * Begins the history that a directory lacks, if any; durable on return. To be called before the
    * directory is opened.
    *
-   * @param allowedLevel a store is not raised above it, and then goes on without a history
    * @throws InvalidArgumentException if release 0.2 has damaged the store; nothing was changed
    */
-  public static void finish(GroupSettings settings, int allowedLevel) {
-    DeferredFork fork = new DeferredFork(settings, allowedLevel);
+  public static void finish(GroupSettings settings) {
+    DeferredFork fork = new DeferredFork(settings);
     try {
       fork.finish();
     } catch (IOException e) {
       throw DataDirectory.unusable(fork.root, e);
     }
+  }
+
+  /** See {@link #finish(GroupSettings)}. */
+  public static void finish(GroupSettings settings, int unusedLevel) {
+    finish(settings);
   }
 
   private void finish() throws IOException {
@@ -163,19 +159,15 @@ public final class DeferredFork {
     if (members.term() != last.term() || members.index() != last.index() + 1) {
       return OptionalLong.empty();
     }
-    StoredLog.applyAll(log, store); // a killed store may lack its level, too
-    return mayRise || FeatureLevel.of(store) >= Request.HISTORY_LEVEL
-        ? OptionalLong.of(store.lastCommitTs())
-        : OptionalLong.empty();
+    StoredLog.applyAll(log, store);
+    return OptionalLong.of(store.lastCommitTs());
   }
 
   private OptionalLong afterRestore(CheckpointableStore store) throws IOException {
     Lineage.History history = Lineage.of(store).current().orElse(null);
     Path restored = root.resolve(RESTORED);
     if (history == null) { // there is no old id that it could keep
-      return mayRise && Files.exists(restored)
-          ? OptionalLong.of(read(restored))
-          : OptionalLong.empty();
+      return Files.exists(restored) ? OptionalLong.of(read(restored)) : OptionalLong.empty();
     } else if (history.isFork() && history.begin().term() == store.appliedPosition().term()) {
       return OptionalLong.empty();
     } else if (StateReads.hasUncountedLeases(store)) {

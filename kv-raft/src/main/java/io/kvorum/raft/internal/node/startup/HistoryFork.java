@@ -5,7 +5,6 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
@@ -24,12 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Begins a new history on a store that was restored or recovered, while no replica runs on it. A
- * store below {@link Request#HISTORY_LEVEL} keeps its level, so that the release which wrote it can
- * still start on it. Such a store gets new terms and timestamps here, and its id from {@link
- * DeferredFork}.
- */
+/** Begins a new history on a store that was restored or recovered, while no replica runs on it. */
 public final class HistoryFork {
 
   private static final String OLD_LOG = "old-log";
@@ -77,7 +71,7 @@ public final class HistoryFork {
     List<Request> ends = new ArrayList<>(changes);
     StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
     StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
-    fork(store, root, momentTs, 0, ends, scheduler);
+    fork(store, momentTs, 0, ends, scheduler);
     beginLog(store, root, cluster);
   }
 
@@ -98,7 +92,7 @@ public final class HistoryFork {
   public static void beginInCluster(
       CheckpointableStore store, Path root, String cluster, long forkedAt, Scheduler scheduler)
       throws IOException {
-    fork(store, root, store.lastCommitTs(), forkedAt, List.of(), scheduler);
+    fork(store, store.lastCommitTs(), forkedAt, List.of(), scheduler);
     beginLog(store, root, cluster);
   }
 
@@ -151,30 +145,21 @@ public final class HistoryFork {
 
   private static void fork(
       CheckpointableStore store,
-      Path root,
       long momentTs,
       long afterTs,
       List<Request> ends,
-      Scheduler scheduler)
-      throws IOException {
+      Scheduler scheduler) {
     long now = scheduler.epochMillis();
     long beginTs = Math.max(LogTime.ofMillis(now), afterTs + 1);
-    boolean hasHistories = FeatureLevel.of(store) >= Request.HISTORY_LEVEL;
-    if (!hasHistories) {
-      DeferredFork.note(root, Math.max(momentTs, store.lastCommitTs()));
-    }
-    Request fork =
-        hasHistories
-            ? new Request.BeginHistory(scheduler.uuid(), beginTs)
-            : new Request.Clock(beginTs);
+    Request fork = new Request.BeginHistory(scheduler.uuid(), beginTs);
     List<List<Request>> entries = new ArrayList<>();
     entries.add(
         momentTs > store.lastCommitTs()
             ? List.of(new Request.Clock(momentTs), fork)
             : List.of(fork));
     ends.forEach(end -> entries.add(List.of(end)));
-    // Release 0.2 counts seconds, and a later restore of its own must come out above this term.
-    append(store, termAbove(store, hasHistories ? now : now / 1000), entries);
+
+    append(store, termAbove(store, now), entries);
   }
 
   /* In the old term the log of the old group may go on in another way. */

@@ -34,7 +34,8 @@ class ContactTest {
           new UUID(0, 0),
           (node, request) ->
               CompletableFuture.completedFuture(
-                  new PeerAnswer.Members(new UUID(0, 0), "n1", 3, new TreeMap<>(Map.of("n1", N1)))),
+                  new PeerAnswer.Members(
+                      new UUID(0, 0), "n1", 5, new TreeMap<>(Map.of("n1", N1)), "")),
           () -> Set.of(PORT),
           PORT,
           new ManualClock());

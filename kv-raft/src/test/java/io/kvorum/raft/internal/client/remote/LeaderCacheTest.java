@@ -67,7 +67,8 @@ final class LeaderCacheTest {
               OptionalLong.empty(),
               Optional.empty()));
     }
-    says.put(node, CompletableFuture.completedFuture(new PeerAnswer.Members(group, self, 3, all)));
+    says.put(
+        node, CompletableFuture.completedFuture(new PeerAnswer.Members(group, self, 5, all, "")));
   }
 
   private void refuses(String node) {

@@ -68,6 +68,6 @@ final class ThreeMembers {
               OptionalLong.empty(),
               Optional.empty()));
     }
-    return new PeerAnswer.Members(new UUID(0, 0), self, 1, all);
+    return new PeerAnswer.Members(new UUID(0, 0), self, 5, all, "");
   }
 }

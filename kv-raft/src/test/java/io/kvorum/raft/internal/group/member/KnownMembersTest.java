@@ -113,6 +113,6 @@ class KnownMembersTest {
               OptionalLong.empty(),
               Optional.empty()));
     }
-    answers.put(teller, new PeerAnswer.Members(GROUP, teller, 2, members));
+    answers.put(teller, new PeerAnswer.Members(GROUP, teller, 5, members, ""));
   }
 }

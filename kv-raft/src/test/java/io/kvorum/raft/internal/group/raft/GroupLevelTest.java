@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.fail;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
@@ -26,13 +25,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,16 +48,19 @@ final class GroupLevelTest {
   private final Scheduler scheduler = clock.scheduler();
   private final Map<String, CompletableFuture<PeerAnswer>> others = new ConcurrentHashMap<>();
   private final Map<String, Integer> releases = new ConcurrentHashMap<>();
-  private GroupLevel level = of(GroupLevel.Limit.NONE);
+  private Optional<String> leader = Optional.of("n1");
+  private GroupLevel level = of(FeatureLevel.FLOOR, GroupLevel.Limit.NONE);
 
-  private GroupLevel of(GroupLevel.Limit limit) {
+  /* No level lies above today's floor, so a lower floor stands for the next release. */
+  private GroupLevel of(int floor, GroupLevel.Limit limit) {
     return new GroupLevel(
         "n1",
+        floor,
         () -> FeatureLevel.of(store),
         limit,
         others::keySet,
         this::answerOf,
-        () -> true,
+        () -> leader,
         this::raise,
         scheduler);
   }
@@ -77,136 +79,125 @@ final class GroupLevelTest {
     if (question instanceof PeerRequest.AskMembers) {
       return CompletableFuture.completedFuture(
           new PeerAnswer.Members(
-              new UUID(0, 0), peer, Objects.requireNonNull(releases.get(peer)), new TreeMap<>()));
+              new UUID(0, 0),
+              peer,
+              Objects.requireNonNull(releases.get(peer)),
+              new TreeMap<>(),
+              ""));
     }
     return Objects.requireNonNull(others.get(peer)).copy();
   }
 
   private CompletableFuture<?> raise(int to) {
     List<Request> steps =
-        IntStream.rangeClosed(1, to).<Request>mapToObj(Request.RaiseLevel::new).toList();
+        to < Request.HISTORY_LEVEL
+            ? List.of(new Request.RaiseLevel(to))
+            : List.of(new Request.BeginHistory(new UUID(1, 1), 0), new Request.RaiseLevel(to));
     LogPosition next = new LogPosition(1, store.appliedPosition().index() + 1);
     try (RaftBatch batch = store.openRaftBatch()) {
-      assertThat(new Interpreter(batch).interpret(next, new Command(0, steps))).hasSize(to);
+      assertThat(new Interpreter(batch).interpret(next, new Command(0, steps)))
+          .hasSameSizeAs(steps);
       batch.commit(next);
     }
     return CompletableFuture.completedFuture(null);
   }
 
-  /* The call must have ended when its timeout has passed. */
-  private void reach() {
-    CompletableFuture<Void> reached = level.reach(2, scheduler.deadline(TIMEOUT));
+  private int levelAfterAWhile() {
     clock.advance(TIMEOUT);
-    assertThat(reached).isDone();
-    reached.join();
+    return FeatureLevel.of(store);
+  }
+
+  private void holds(String peer, int allowed, int known) {
+    answers(peer, new PeerAnswer.Clock(0, allowed));
+    releases.put(peer, known);
   }
 
   @Test
-  void isRaisedOnceAllMembersCan() {
-    answers("n2", THIS_RELEASE);
+  void risesToTheFloorDespiteHoldsAndAbsentMembers() {
+    holds("n2", 2, 5);
+    others.put("n3", CompletableFuture.failedFuture(new IOException("away")));
+    level = of(FeatureLevel.FLOOR, new GroupLevel.Limit.Hold(1));
+    assertThat(level.obstacleTo(1)).containsInstanceOf(UnavailableException.class);
+    level.start();
+    assertThat(levelAfterAWhile()).isEqualTo(5);
+    assertThat(level.obstacleTo(5)).isEmpty();
+  }
+
+  @Test
+  void aFollowerRaisesOnlyAfterItsLeaderHadTheChance() {
+    holds("n2", 2, 5);
+    leader = Optional.empty();
+    level.start();
+    assertThat(levelAfterAWhile()).isOne();
+    leader = Optional.of("n2");
+    clock.advance(Duration.ofMillis(900));
+    assertThat(FeatureLevel.of(store)).isOne();
+    assertThat(levelAfterAWhile()).isEqualTo(5);
+  }
+
+  @Test
+  void namesTheRunningMembersThatWouldStopAtTheFloor() {
+    holds("n2", 4, 4);
     answers("n3", FIRST_RELEASE);
     others.put("n4", CompletableFuture.failedFuture(new IOException("away")));
     level.start();
-    assertThatThrownBy(this::reach)
-        .cause()
+    assertThat(levelAfterAWhile()).isOne();
+    assertThat(level.obstacles()).isEqualTo("n2 runs an older version, n3 runs an older version");
+    assertThat(level.obstacleTo(1).orElseThrow())
         .isInstanceOfSatisfying(
             UpgradeIncompleteException.class,
-            e -> assertThat(e.members()).containsExactly("n3", "n4"))
-        .hasMessageContaining("n3 runs version 0.1, n4 does not answer");
-    assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.FIRST);
+            e -> assertThat(e.members()).containsExactly("n2", "n3"));
+    List.of("n2", "n3").forEach(peer -> answers(peer, THIS_RELEASE));
+    assertThat(levelAfterAWhile()).isEqualTo(5);
+  }
 
+  @Test
+  void risesAboveTheFloorOnceAllMembersAllowIt() {
+    level = of(2, GroupLevel.Limit.NONE);
+    holds("n2", 3, 5);
+    others.put("n3", CompletableFuture.failedFuture(new IOException("away")));
+    level.start();
+    assertThat(levelAfterAWhile()).isEqualTo(2);
+    assertThat(level.obstacles()).isEqualTo("n2 holds level 3, n3 does not answer");
     answers("n3", THIS_RELEASE);
-    answers("n4", THIS_RELEASE);
-    reach();
-    assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.NEWEST);
+    assertThat(levelAfterAWhile()).isEqualTo(3);
+    assertThat(level.obstacleTo(4).orElseThrow()).hasMessageContaining("n2 holds level 3; raise");
   }
 
   @Test
-  void tellsAHoldFromAnOlderRelease() {
-    answers("n2", new PeerAnswer.Clock(0, 1));
-    releases.put("n2", FeatureLevel.NEWEST);
-    answers("n3", new PeerAnswer.Clock(0, 2));
-    releases.put("n3", 2);
+  void anOperatorOverridesAHoldButNotAnOlderRelease() {
+    level = of(2, new GroupLevel.Limit.Hold(2));
+    holds("n2", 3, 3);
     level.start();
-    assertThatThrownBy(this::reach).cause().hasMessageContaining("n2 holds level 1; raise");
-    assertThat(level.obstacles()).isEqualTo("n2 holds level 1, n3 runs an older version");
-
-    assertThatThrownBy(() -> level.raise(3, scheduler.deadline(TIMEOUT)))
+    assertThat(levelAfterAWhile()).isEqualTo(2);
+    assertThatThrownBy(() -> level.raise(4, scheduler.deadline(TIMEOUT)))
         .isInstanceOfSatisfying(
-            UpgradeIncompleteException.class, e -> assertThat(e.members()).containsExactly("n3"));
-    assertThat(FeatureLevel.of(store)).isEqualTo(1);
-    level.raise(2, scheduler.deadline(TIMEOUT));
-    assertThat(FeatureLevel.of(store)).isEqualTo(2);
+            UpgradeIncompleteException.class, e -> assertThat(e.members()).containsExactly("n2"));
+    level.raise(3, scheduler.deadline(TIMEOUT));
+    assertThat(FeatureLevel.of(store)).isEqualTo(3);
   }
 
   @Test
-  void risesToItsOwnHoldAndNoFurther() {
-    answers("n2", THIS_RELEASE);
-    level = of(new GroupLevel.Limit.Hold(2));
-    level.start();
-    reach();
-    assertThat(FeatureLevel.of(store)).isEqualTo(2);
-    assertThat(level.allowed()).isEqualTo(2);
-    assertThat(level.obstacles()).isEqualTo("n1 holds level 2");
-  }
-
-  @Test
-  void aFurtherGroupFollowsTheFirstOne() {
+  void aFurtherGroupFollowsTheFirstOneAboveTheFloor() {
     AtomicInteger first = new AtomicInteger(1);
+    GroupLevel ofFirst =
+        new GroupLevel(
+            "n1",
+            2,
+            first::get,
+            GroupLevel.Limit.NONE,
+            Set::of,
+            this::answerOf,
+            Optional::empty,
+            this::raise,
+            scheduler);
     answers("n2", THIS_RELEASE);
-    level =
-        of(
-            new GroupLevel.Limit.Follow(
-                GroupLevel.remote(
-                    first::get, Set::of, (peer, request) -> new CompletableFuture<>(), scheduler)));
+    level = of(2, new GroupLevel.Limit.Follow(ofFirst));
     level.start();
     for (int next = 1; next <= FeatureLevel.NEWEST; next++) {
       first.set(next);
-      clock.advance(TIMEOUT);
-      assertThat(FeatureLevel.of(store)).isEqualTo(next);
-      assertThat(level.allowed()).isEqualTo(next);
+      assertThat(levelAfterAWhile()).isEqualTo(Math.max(2, next));
+      assertThat(level.allowed()).isEqualTo(Math.max(2, next));
     }
-  }
-
-  private boolean hasOrGetsTheSecond(Runnable awaitLeader) {
-    return level.hasOrGets(2, scheduler.deadline(Duration.ofMinutes(1)), awaitLeader);
-  }
-
-  @Test
-  void theWaitForALevelBeginsWithTheLeader() {
-    others.put("n2", CompletableFuture.failedFuture(new IOException("away")));
-    level.start();
-    Runnable lateStart =
-        () -> {
-          clock.advance(Duration.ofMinutes(1));
-          answers("n2", THIS_RELEASE);
-        };
-    assertThat(hasOrGetsTheSecond(lateStart)).isTrue();
-  }
-
-  @Test
-  void aLevelThatDoesNotComeIsAwaitedOnce() {
-    answers("n2", FIRST_RELEASE);
-    level.start();
-    assertThat(level.hasOrGets(2, scheduler.deadline(Duration.ofMillis(100)), () -> {})).isFalse();
-    assertThat(clock.epochMillis()).isEqualTo(100);
-    for (int i = 0; i < 2; i++) {
-      assertThat(hasOrGetsTheSecond(() -> fail("a second wait for the leader"))).isFalse();
-      assertThat(clock.epochMillis()).isEqualTo(GroupLevel.RISE.toMillis());
-    }
-  }
-
-  @Test
-  void aLevelThatThisNodeHoldsBackIsNotAwaited() {
-    level = of(new GroupLevel.Limit.Hold(1));
-    assertThat(hasOrGetsTheSecond(() -> fail("a wait"))).isFalse();
-  }
-
-  @Test
-  void blamesNobodyWhenAllCanAndNobodyLeads() {
-    assertThat(level.has(1)).isTrue();
-    assertThatThrownBy(this::reach).hasCauseInstanceOf(UnavailableException.class);
-    level.start();
-    reach();
   }
 }

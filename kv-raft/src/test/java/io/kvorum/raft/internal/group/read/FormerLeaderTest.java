@@ -31,7 +31,7 @@ class FormerLeaderTest {
                   (peer, question) ->
                       peer.equals("a")
                           ? answerOfA
-                          : CompletableFuture.completedFuture(new PeerAnswer.Index(9)))
+                          : CompletableFuture.completedFuture(new PeerAnswer.Index(9, 1)))
               .links("c", List.of("a", "b")),
           scheduler,
           asker -> OptionalLong.empty());
@@ -48,7 +48,7 @@ class FormerLeaderTest {
   @Test
   void theQuestionStaysWhileNoOtherLeaderIsKnown() {
     hearOf(Optional.empty());
-    answerOfA.complete(new PeerAnswer.Index(7));
+    answerOfA.complete(new PeerAnswer.Index(7, 1));
 
     assertThat(index).isCompletedWithValue(new ReadIndex(0, 7));
   }

@@ -175,23 +175,6 @@ final class ForwarderTest {
   }
 
   @Test
-  void anOldLeaderGetsOneWriteAfterAnotherForAWhile() {
-    List<CompletableFuture<Reply>> writes = batchOf(3);
-    last().answer().complete(refused(Refusal.INVALID));
-    puts(2);
-    assertThat(sizes()).containsExactly(1, 1, 3, 1, 1, 1, 1, 1);
-    for (int i = 0; i < 3; i++) {
-      sent.get(3 + i).answer().complete(applied(i));
-      assertThat(writes.get(i)).isCompletedWithValue(reply(i));
-    }
-
-    clock.advance(Duration.ofNanos(Forwarder.OLD_RELEASE_NANOS));
-    puts(4);
-    clock.advance(ALARM);
-    assertThat(last().size()).isEqualTo(3);
-  }
-
-  @Test
   void aBrokenConnectionLeavesOnlyTheWritesInDoubtThatWereSent() {
     List<CompletableFuture<Reply>> inDoubt = batchOf(2);
     List<CompletableFuture<Reply>> neverSent = puts(2);
@@ -254,7 +237,7 @@ final class ForwarderTest {
             new Request.Lease(new LeaseBatch(new UUID(1, 1), 1, 0, 5_000, "n", List.of(), false)));
     assertThat(submitter.urgent(urgent, deadline())).isNotDone();
     assertThat(submitter.submit(urgent, deadline())).isNotDone();
-    assertThat(submitter.lease(lease, deadline())).isNotDone();
+    assertThat(submitter.lease(lease, Submitter.Condition.NONE, deadline())).isNotDone();
     assertThat(sent.subList(2, sent.size()))
         .extracting(message -> message.each().get(0).command())
         .containsExactly(urgent, urgent, lease);

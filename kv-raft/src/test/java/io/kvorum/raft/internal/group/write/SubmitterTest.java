@@ -84,17 +84,16 @@ final class SubmitterTest {
 
   @Test
   void onlySoManyWritesWaitForACondition() {
-    CompletableFuture<Void> condition = new CompletableFuture<>();
+    CompletableFuture<ByteString> condition = new CompletableFuture<>();
     for (int i = 0; i < 10; i++) {
-      assertThat(submitter.writeAfter(() -> condition, URGENT, deadline()).reply()).isNotDone();
+      assertThat(submitter.writeAfter(1, () -> condition, deadline()).reply()).isNotDone();
     }
-    assertThatThrownBy(() -> submitter.writeAfter(() -> condition, URGENT, deadline()))
+    assertThatThrownBy(() -> submitter.writeAfter(1, () -> condition, deadline()))
         .isInstanceOf(OverloadedException.class);
     assertThat(submitter.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
 
     condition.completeExceptionally(new IllegalStateException("it never comes true"));
-    assertThat(submitter.writeAfter(CompletableFuture::new, URGENT, deadline()).reply())
-        .isNotDone();
+    assertThat(submitter.writeAfter(1, CompletableFuture::new, deadline()).reply()).isNotDone();
   }
 
   @Test

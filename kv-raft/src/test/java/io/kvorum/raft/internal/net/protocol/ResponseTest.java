@@ -15,7 +15,7 @@ class ResponseTest {
 
   @Test
   void anAnswerOfTheRequestsTypeArrives() {
-    Response<PeerAnswer.Index> response = of(new PeerAnswer.Index(9));
+    Response<PeerAnswer.Index> response = of(new PeerAnswer.Index(9, 1));
 
     assertThat(response.orThrow(PeerAnswer.Refused::exception).index()).isEqualTo(9);
     assertThat(response.refusal()).isEmpty();

@@ -27,7 +27,7 @@ final class SuccessorsTest {
   void aWarmNodeThatTheDeploymentHasPassedIsPreferred() {
     Candidate restarted = new Candidate("restarted", 9, WARM_MILLIS);
     assertThat(best(OLD, restarted)).isEqualTo("restarted");
-    assertThat(best(new Candidate("earlier release", 0, 0), restarted)).isEqualTo("restarted");
+    assertThat(best(new Candidate("just started", 0, 0), restarted)).isEqualTo("restarted");
   }
 
   @Test

@@ -32,12 +32,12 @@ class StoredLevelTest {
     StoredLevel level = new StoredLevel(store);
     DefaultEventLoop loop = new DefaultEventLoop();
     try {
-      assertThat(level.known()).isEqualTo(2);
+      assertThat(level.getAsInt()).isEqualTo(2);
       store.level = 3;
 
-      assertThat(loop.submit(level::known).get(20, TimeUnit.SECONDS)).isEqualTo(2);
-      assertThat(level.known()).isEqualTo(3);
-      assertThat(loop.submit(level::known).get(20, TimeUnit.SECONDS)).isEqualTo(3);
+      assertThat(loop.submit(level::getAsInt).get(20, TimeUnit.SECONDS)).isEqualTo(2);
+      assertThat(level.getAsInt()).isEqualTo(3);
+      assertThat(loop.submit(level::getAsInt).get(20, TimeUnit.SECONDS)).isEqualTo(3);
     } finally {
       var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.cluster.shard.commits;
 
 import io.kvorum.fsm.wire.Priority;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.WriteResults;
@@ -37,7 +36,7 @@ public final class Contender implements Committer<DistributedTransaction> {
     this.shards = shards;
     this.openCommits = openCommits;
     this.settled = settled;
-    this.priority = new CallPriority(shards.scheduler(), Request.PRIORITY_LEVEL);
+    this.priority = new CallPriority(shards.scheduler());
   }
 
   @Override
@@ -66,8 +65,7 @@ public final class Contender implements Committer<DistributedTransaction> {
                 .mapToLong(OpenTransaction::millisOpen)
                 .max()
                 .orElseThrow());
-    parts.replaceAll(
-        (shard, part) -> shard.writes().hasLevel(Request.PRIORITY_LEVEL) ? part.with(rank) : part);
+    parts.replaceAll((shard, part) -> part.with(rank));
     return followed(
         parts.size() == 1 ? inOnePhase(run, parts, deadline) : inTwoPhases(run, parts, deadline),
         parts.keySet());
@@ -97,9 +95,7 @@ public final class Contender implements Committer<DistributedTransaction> {
       DistributedTransaction run, Map<Shard, TransactionRequest> parts, Deadline deadline) {
     parts.replaceAll(
         (shard, part) ->
-            part.readsNothing()
-                    && run.snapshots().ofAll() == 0
-                    && shard.writes().hasLevel(Request.BLIND_LEVEL)
+            part.readsNothing() && run.snapshots().ofAll() == 0
                 ? part.startingAt(TransactionRequest.BLIND)
                 : part);
     TwoPhaseCommit commit =

@@ -54,16 +54,11 @@ public final class SettledBatches {
   }
 
   private static void send(Shard coordinator, List<TransactionId> ids) {
-    List<Request.Settled> requests =
-        coordinator.writes().hasLevel(Request.SHORT_COMMIT_LEVEL)
-            ? List.of(new Request.Settled(ids))
-            : ids.stream().map(Request.Settled::new).toList();
-    for (Request request : requests) {
-      Object unused =
-          LockResolver.urgently(
-              coordinator.access(),
-              request,
-              coordinator.scheduler().deadline(TwoPhaseCommit.SETTLE));
-    }
+
+    Object unused =
+        LockResolver.urgently(
+            coordinator.access(),
+            new Request.Settled(ids),
+            coordinator.scheduler().deadline(TwoPhaseCommit.SETTLE));
   }
 }

@@ -175,8 +175,7 @@ final class TwoPhaseCommit {
 
   /* A call that reserves its keys must reach all groups in each run. */
   private boolean canDecideAtOnce() {
-    return coordinator.writes().hasLevel(Request.SHORT_COMMIT_LEVEL)
-        && !partOf(coordinator).priority().reserves()
+    return !partOf(coordinator).priority().reserves()
         && coordinator.access().millis() - LogTime.millisOf(earlierTs) < RECENT_MILLIS;
   }
 

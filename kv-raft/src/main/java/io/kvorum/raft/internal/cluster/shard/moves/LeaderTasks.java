@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.moves;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.client.remote.CallEffect;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
@@ -67,19 +66,14 @@ final class LeaderTasks {
     dispatcher.onCall(KindCase.TASK_RESULT, call -> result(call.getTaskResult()));
   }
 
-  /** Waits for a task of a group. It runs here if the leader is of release 0.2. */
+  /** Waits for a task of a group. */
   ResultProto run(Shard group, TaskProto.Builder described) {
     TaskProto task = described.setGroup(group.name()).build();
     String leader = group.requireLeader();
     if (leader.equals(node)) {
       return work.apply(task).build();
     }
-    long handle;
-    try {
-      handle = ask(leader, CallProto.newBuilder().setTask(task)).getHandle();
-    } catch (InvalidArgumentException tooOld) {
-      return work.apply(task).build();
-    }
+    long handle = ask(leader, CallProto.newBuilder().setTask(task)).getHandle();
     ResultProto result = RUNNING;
     while (result.getMore()) {
       result = ask(leader, CallProto.newBuilder().setTaskResult(handle));

@@ -24,7 +24,9 @@ public record TimestampPush(boolean isOfNode) {
   /** Completes once no commit of the group can land at or below the timestamp. */
   public CompletableFuture<Boolean> push(GroupClient group, long ts, Deadline deadline) {
     return CompletableFuture.completedFuture(group)
-        .thenCompose(same -> group.urgently(new Request.Clock(ts, kindFor(group)), deadline))
+        .thenCompose(
+            same ->
+                group.urgently(new Request.Clock(ts, isOfNode ? Kind.LEAP : Kind.FOLLOW), deadline))
         .thenApply(reply -> true)
         .exceptionallyCompose(
             error ->
@@ -33,13 +35,6 @@ public record TimestampPush(boolean isOfNode) {
                         && CompletionCause.of(error) instanceof InvalidArgumentException
                     ? throughMember(remote, ts, deadline)
                     : CompletableFuture.failedFuture(error));
-  }
-
-  private Kind kindFor(GroupClient group) {
-    if (!group.writes().hasLevel(Request.FOLLOW_LEVEL)) {
-      return Kind.OWN;
-    }
-    return isOfNode ? Kind.LEAP : Kind.FOLLOW;
   }
 
   /* A member that is to read at the timestamp asks the other groups whether any of them has reached

@@ -86,7 +86,7 @@ public final class RouteFormat {
         out.writeLong(former.until());
       }
       List<Wanted> all = new ArrayList<>(table.wanted());
-      // Release 0.2 takes these for attempts that were broken off.
+      // The stored format has room for one piece; negative numbers mark the others.
       table.pieces().stream()
           .skip(1)
           .forEach(more -> all.add(new Wanted(more.keys(), more.to(), -more.number())));
