@@ -10,6 +10,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.ObservedHandler;
+import io.kvorum.records.internal.QueueHook;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.ErrorText;
 import io.kvorum.records.internal.queue.PayloadReader;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class Job<J> {
 
   private final QueueStore queue;
+  private final QueueHook<?> hook;
   private final QueueStore.Claimed claimed;
   private final Attempt attempt;
   private final J payload;
@@ -51,8 +53,9 @@ public final class Job<J> {
   private volatile boolean hasReturned;
   private volatile @Nullable Throwable failedSettlement;
 
-  private Job(QueueStore queue, Attempt attempt, J payload) {
+  private Job(QueueStore queue, QueueHook<?> hook, Attempt attempt, J payload) {
     this.queue = queue;
+    this.hook = hook;
     this.attempt = attempt;
     this.payload = payload;
     claimed = attempt.job;
@@ -60,9 +63,13 @@ public final class Job<J> {
 
   /** See {@link WorkerThreads.Runner}. */
   static <J> boolean run(
-      QueueStore queue, Attempt attempt, PayloadReader<J> payloads, WorkQueue.Handler<J> handler)
+      QueueStore queue,
+      QueueHook<?> hook,
+      Attempt attempt,
+      PayloadReader<J> payloads,
+      WorkQueue.Handler<J> handler)
       throws Throwable {
-    Job<J> job = new Job<>(queue, attempt, payloads.read(attempt.job));
+    Job<J> job = new Job<>(queue, hook, attempt, payloads.read(attempt.job));
     if (handler instanceof ObservedHandler<J> observed) {
       observed.observe(job, () -> job.passTo(handler));
     } else {
@@ -137,11 +144,17 @@ public final class Job<J> {
    * @throws SchemaException if an undo or import has closed the queue; the job goes back without a
    *     failure
    * @throws IllegalStateException if the job is already completed, postponed or given up, or its
-   *     handler has returned
+   *     handler has returned; with the Spring Boot starter, also inside a Spring transaction that
+   *     may still fail
    */
   public void complete(Consumer<Transaction> body) {
     var done = new QueueStore.Settlement(claimed.claim(), QueueStore.Outcome.DONE, "");
-    settle(tx -> queue.settle(tx, List.of(done)) == 1, body);
+    settle(
+        tx -> {
+          hook.checkCompletion();
+          return queue.settle(tx, List.of(done)) == 1;
+        },
+        body);
   }
 
   /**

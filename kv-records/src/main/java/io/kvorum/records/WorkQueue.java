@@ -351,7 +351,8 @@ public final class WorkQueue<J extends Record> {
     Preconditions.between(threads, 1, MAX_THREADS, "threads");
     Preconditions.notNull(handler, "handler");
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
-    return Workers.start(store, threads, attempt -> Job.run(store, attempt, payloads, handler));
+    return Workers.start(
+        store, threads, attempt -> Job.run(store, hook, attempt, payloads, handler));
   }
 
   /**

@@ -6,7 +6,6 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -86,20 +85,28 @@ final class HandlerBeans implements BeanPostProcessor {
    * Passes on the name of each bean with handlers, once.
    *
    * @param now gets those that are known, and may create further beans
+   * @param more runs once after those, and may create further beans too
    * @param later gets the others while they are being created, and must not block
    */
-  void forEach(Consumer<String> now, Consumer<String> later) {
+  void forEach(Consumer<String> now, Runnable more, Consumer<String> later) {
     for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
       if (!ScopedProxyUtils.isScopedTarget(name) && !annotatedMethods(typeOf(name)).isEmpty()) {
         add(name);
       }
     }
-    for (int done = 0; ; done++) {
+    int done = passOn(0, now, name -> {});
+    more.run();
+    int unused = passOn(done, now, later);
+  }
+
+  /* Returns the number of all names that were passed on. */
+  private int passOn(int first, Consumer<String> now, Consumer<String> later) {
+    for (int done = first; ; done++) {
       String name;
       synchronized (this) {
         if (done == names.size()) {
           listener = later;
-          return;
+          return done;
         }
         name = names.get(done);
       }
@@ -128,11 +135,10 @@ final class HandlerBeans implements BeanPostProcessor {
         .toList();
   }
 
-  /** The handlers of a class, unless a bean has this class already. */
-  Set<Method> handlersWithoutBean(Class<?> type) {
-    return targets.values().stream().anyMatch(type::isInstance)
-        ? Set.of()
-        : annotatedMethods(type).keySet();
+  /** Whether the class has a handler, and no bean has this class yet. */
+  boolean hasHandlerWithoutBean(Class<?> type) {
+    return !annotatedMethods(type).isEmpty()
+        && targets.values().stream().noneMatch(type::isInstance);
   }
 
   private @Nullable Class<?> typeOf(String name) {

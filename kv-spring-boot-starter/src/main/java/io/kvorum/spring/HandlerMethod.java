@@ -8,8 +8,6 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.ResolvableType;
@@ -26,7 +24,6 @@ import org.springframework.util.ReflectionUtils;
 record HandlerMethod(
     Object bean, Method method, String queueBean, WorkQueue<?> queue, int threads) {
 
-  private static final Logger LOG = LoggerFactory.getLogger(HandlerMethod.class);
   private static final int MAX_THREADS = 1024;
 
   /**
@@ -86,12 +83,10 @@ record HandlerMethod(
     }
     ReflectionUtils.makeAccessible(invocable);
     if (Proxies.cannotIntercept(bean, invocable)) {
-      Proxies.copyFieldsOfTarget(bean, invocable);
-      LOG.warn(
-          "@JobHandler {} cannot be overridden by the bean's proxy. It gets no advice, such as a"
-              + " transaction, and an assignment to a field does not reach the bean. Make the"
-              + " method public and not final.",
-          ClassUtils.getQualifiedMethodName(method));
+      throw invalid(
+          method,
+          "must be public and not final, because the bean's proxy"
+              + " must override it to apply advice such as a transaction");
     }
     return invocable;
   }

@@ -2,14 +2,15 @@
 package io.kvorum.spring;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
@@ -28,12 +29,10 @@ import org.springframework.util.ClassUtils;
  */
 final class HiddenHandlers {
 
-  private static final Logger LOG = LoggerFactory.getLogger(HiddenHandlers.class);
-
   private HiddenHandlers() {}
 
-  /** One sentence for each such bean, by its name. Creates no bean. */
-  static Map<String, String> find(ConfigurableApplicationContext context, HandlerBeans known) {
+  /** The names of such beans. Creates no bean. */
+  static Set<String> find(ConfigurableApplicationContext context, HandlerBeans known) {
     ConfigurableListableBeanFactory beans = context.getBeanFactory();
     List<String> packages =
         AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of();
@@ -46,13 +45,13 @@ final class HiddenHandlers {
         lazy.put(name, factory.getReturnType());
       }
     }
-    Map<String, String> found = new TreeMap<>();
+    Set<String> found = new TreeSet<>();
     for (Class<?> type : classesOf(List.copyOf(lazy.values()), packages, context)) {
-      for (Method handler : known.handlersWithoutBean(type)) {
+      if (known.hasHandlerWithoutBean(type)) {
         lazy.forEach(
             (name, declared) -> {
               if (declared.isAssignableFrom(type)) {
-                found.putIfAbsent(name, describe(name, declared, type, handler));
+                found.add(name);
               }
             });
       }
@@ -85,8 +84,7 @@ final class HiddenHandlers {
           }
         }
       } catch (IOException e) {
-        LOG.warn(
-            "cannot search {} for the @JobHandler methods of lazy beans: {}", each, e.toString());
+        throw new UncheckedIOException("cannot search " + each + " for @JobHandler methods", e);
       }
     }
     return found;
@@ -109,16 +107,5 @@ final class HiddenHandlers {
     } catch (IOException | ClassNotFoundException | LinkageError unreadable) {
       return null; // no bean can have this class either
     }
-  }
-
-  private static String describe(String bean, Class<?> declared, Class<?> type, Method handler) {
-    return "@JobHandler "
-        + ClassUtils.getQualifiedMethodName(handler, type)
-        + " does not run. The lazy bean \""
-        + bean
-        + "\" may have it, but is declared as "
-        + declared.getSimpleName()
-        + " and was not used yet. Declare the bean's class as the return type of its @Bean method,"
-        + " or add @Lazy(false).";
   }
 }

@@ -16,12 +16,12 @@ import java.lang.annotation.Target;
  * queue beans are open. At shutdown all workers stop claiming at once, before any other bean stops.
  * Running jobs then share the time in {@code kvorum.jobs.grace-period}.
  *
- * <p>A lazy bean is created at startup if its declared type shows the annotation. Otherwise its
- * workers start when the bean is first used, and startup logs a warning.
+ * <p>A lazy bean is created at startup if its declared type shows the annotation, or fits a class
+ * of the application's packages that has it.
  *
- * <p>The method is called through the bean's proxy, so its advice applies unless it is final.
- * Startup fails if the method fits no queue, if a queue has two handlers, or if the method is
- * asynchronous.
+ * <p>The method is called through the bean's proxy, so its advice applies. Startup fails if the
+ * proxy cannot override the method, if the method fits no queue, if a queue has two handlers, or if
+ * the method is asynchronous.
  *
  * @since 0.6
  */

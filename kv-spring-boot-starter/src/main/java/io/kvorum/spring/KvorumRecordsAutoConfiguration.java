@@ -22,6 +22,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Gives the tables and queues of a service their workers, health, meters and traces. */
 @AutoConfiguration(after = KvorumAutoConfiguration.class)
@@ -70,6 +71,16 @@ final class KvorumRecordsAutoConfiguration {
               ? Optional.empty()
               : Optional.of("some tables and queues were examined; " + Findings.UNSEARCHED);
         });
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(TransactionSynchronizationManager.class)
+  static class Transactions {
+
+    @Bean(BeanNames.PREFIX + "kvorumSpringTransactions")
+    static SpringTransactions kvorumSpringTransactions() {
+      return new SpringTransactions();
+    }
   }
 
   @Configuration(proxyBeanMethods = false)

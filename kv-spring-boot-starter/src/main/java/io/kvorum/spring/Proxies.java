@@ -5,7 +5,6 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** Looks behind Spring's proxies. */
 final class Proxies {
@@ -28,18 +27,5 @@ final class Proxies {
     return AopUtils.isCglibProxy(bean)
         && !Modifier.isStatic(modifiers)
         && (Modifier.isFinal(modifiers) || !isVisible);
-  }
-
-  /**
-   * Gives a proxy its target's fields, which are otherwise null in a method that it cannot
-   * intercept. Calling that method on the target instead would drop the advice, such as a
-   * transaction, of the methods that it calls in turn.
-   */
-  static void copyFieldsOfTarget(Object proxy, Method method) {
-    Object target = targetOf(proxy);
-    ReflectionUtils.doWithFields(
-        method.getDeclaringClass(),
-        field -> field.set(proxy, field.get(target)),
-        field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible());
   }
 }

@@ -63,9 +63,6 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final boolean isEnabled;
   private final Duration grace;
 
-  /** See {@link HiddenHandlers#find}. */
-  private volatile Map<String, String> hidden = Map.of();
-
   private final Mutex mutex = new Mutex();
 
   // Guarded by mutex.
@@ -100,6 +97,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   public void afterSingletonsInstantiated() {
     handlerBeans.forEach(
         name -> add(handlerBeans.handlersOf(name)),
+        this::createHiddenHandlers,
         name -> inBackground(() -> addWhenCreated(name)));
     if (hasHandlers()) {
       LazyQueues.create(context.getBeanFactory());
@@ -112,17 +110,14 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /* Once the application is ready, because its runners may have used a lazy bean. */
-  private void reportHiddenHandlers() {
+  private void createHiddenHandlers() {
     Set<String> queues =
         new HashSet<>(List.of(context.getBeanNamesForType(WorkQueue.class, true, false)));
     try (var held = mutex.hold()) {
       handlers.forEach(handler -> queues.remove(handler.queueBean()));
     }
     if (isEnabled && !queues.isEmpty()) {
-      Map<String, String> found = HiddenHandlers.find(context, handlerBeans);
-      found.values().forEach(sentence -> LOG.warn("{}", sentence));
-      hidden = found;
+      HiddenHandlers.find(context, handlerBeans).forEach(context::getBean);
     }
   }
 
@@ -266,12 +261,6 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
       Map<String, Workers> all = new TreeMap<>(beans.workers());
       started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
       List<String> problems = new ArrayList<>(refusals);
-      hidden.forEach(
-          (bean, sentence) -> {
-            if (!context.getBeanFactory().containsSingleton(bean)) {
-              problems.add(sentence);
-            }
-          });
       all.forEach(
           (name, workers) ->
               workers
@@ -288,16 +277,9 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private void becomeReady() {
-    boolean wasReady;
-    try (var held = mutex.hold()) {
-      wasReady = isReady;
-      isReady = true;
-      startInBackground();
-    }
-    if (!wasReady) {
-      reportHiddenHandlers();
-    }
+  private synchronized void becomeReady() {
+    isReady = true;
+    startInBackground();
   }
 
   private void startInBackground() {

@@ -58,10 +58,15 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextStartedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.samples.Reminders;
 import org.springframework.samples.lazy.LazyBeans;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ClassUtils;
 
 /** When the handlers of a service run, and which handlers are refused. */
@@ -537,21 +542,15 @@ class JobHandlerTest {
   }
 
   @Test
-  void aHandlerThatALazyBeanHidesIsAProblemUntilTheBeanIsUsed() {
+  void aHandlerThatALazyBeanHidesRuns() {
     mails.enqueue(new Mail(0));
-    try (var service = start(LazyBeans.Hiding.class, "--queue=" + mails.name())) {
-      WorkerLifecycle workers = service.getBean(WorkerLifecycle.class);
-      assertThat(workers.problems()).singleElement().asString().contains("Smtp.send", "mailer");
-      assertThat(service.getBeanFactory().containsSingleton("mailer")).isFalse();
-
-      Object unused = service.getBean("mailer");
+    try (var unused = start(LazyBeans.Hiding.class, "--queue=" + mails.name())) {
       awaitCompleted(mails);
-      assertThat(workers.problems()).isEmpty();
     }
   }
 
   @Test
-  void otherLazyBeansAreNoProblem() {
+  void otherLazyBeansStayLazy() {
     Map.of(
             LazyBeans.Printing.class, true,
             LazyBeans.TwoMailers.class, true,
@@ -560,7 +559,8 @@ class JobHandlerTest {
             (type, runsJobs) -> {
               try (var service =
                   start(type, "--queue=" + mails.name(), "--kvorum.jobs.enabled=" + runsJobs)) {
-                assertThat(service.getBean(WorkerLifecycle.class).problems()).isEmpty();
+                assertThat(service.getBeanFactory().getSingletonNames())
+                    .doesNotContain("printer", "spare", "mailer");
               }
             });
   }
@@ -605,39 +605,83 @@ class JobHandlerTest {
   }
 
   static class FinalHandler {
-    final List<Mail> sent = new CopyOnWriteArrayList<>();
-
     @JobHandler
-    final void send(Mail mail) {
-      sent.add(mail);
-      save();
-    }
-
-    void save() {}
+    final void send(Mail mail) {}
   }
 
   static class Final {
-    static final List<String> CALLS = new CopyOnWriteArrayList<>();
-    final FinalHandler target = new FinalHandler();
-
     @Bean
     FinalHandler handler() {
-      return target;
+      return new FinalHandler();
     }
 
     @Bean
     static BeanPostProcessor subclass() {
-      return replacing("handler", bean -> proxy(bean, true, CALLS));
+      return replacing("handler", bean -> proxy(bean, true, new CopyOnWriteArrayList<>()));
     }
   }
 
   @Test
-  void aFinalHandlerHasItsFieldsAndTheMethodsThatItCallsKeepTheirAdvice() {
+  void aFinalHandlerWithoutAProxyRuns() {
     mails.enqueue(new Mail(0));
-    try (var service = start(Final.class)) {
+    try (var unused = start(FinalHandler.class)) {
       awaitCompleted(mails);
-      assertThat(service.getBean(Final.class).target.sent).containsExactly(new Mail(0));
-      assertThat(Final.CALLS).containsExactly("save");
+    }
+  }
+
+  /** Completes a mail's job at the place in a database transaction that its number names. */
+  static class Booking {
+    static final int INSIDE = 0;
+    static final int CAUGHT = 1;
+    static final int READ_ONLY = 2;
+    static final int AFTER_COMMIT = 3;
+    static final int AFTER = 4;
+
+    final Set<Integer> completed = ConcurrentHashMap.newKeySet();
+
+    @JobHandler
+    void book(Job<Mail> job) {
+      int place = job.payload().number();
+      Runnable complete = () -> job.complete(tx -> completed.add(place));
+      TransactionTemplate database =
+          new TransactionTemplate(
+              new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+      database.setReadOnly(place == READ_ONLY);
+      database.executeWithoutResult(
+          status -> {
+            switch (place) {
+              case INSIDE, READ_ONLY -> complete.run();
+              case CAUGHT -> assertThatThrownBy(complete::run).isNotNull();
+              case AFTER_COMMIT ->
+                  TransactionSynchronizationManager.registerSynchronization(
+                      new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                          complete.run();
+                        }
+                      });
+              default -> {}
+            }
+          });
+      if (place == AFTER) {
+        complete.run();
+      }
+    }
+  }
+
+  @Test
+  void aJobCannotBeCompletedWhileItsDatabaseTransactionMayFail() {
+    IntStream.rangeClosed(Booking.INSIDE, Booking.AFTER)
+        .mapToObj(Mail::new)
+        .forEach(mails::enqueue);
+    try (var service = start(Booking.class)) {
+      awaitEmpty(mails);
+
+      assertThat(service.getBean(Booking.class).completed)
+          .containsExactlyInAnyOrder(Booking.READ_ONLY, Booking.AFTER_COMMIT, Booking.AFTER);
+      assertThat(mails.deadLetters().page(null, 9).items())
+          .hasSize(2)
+          .allMatch(dead -> dead.error().contains("inside a Spring transaction"));
     }
   }
 
@@ -740,6 +784,7 @@ class JobHandlerTest {
             AnyQueue.class, "the annotation's queue attribute",
             Twice.class, "handles the same queue as",
             Prototype.class, "singleton",
+            Final.class, "FinalHandler.send must be public and not final",
             NotInTheInterface.class, "Task.send",
             Advised.class, "needs one WorkQueue bean of Report")
         .forEach(
