@@ -24,7 +24,6 @@ data:
   # The name is in the ConfigMap kv-cluster, and the bucket in the Secret kv-bucket.
   deployment.properties: |
     kvorum.cluster=${CLUSTER}
-    kvorum.founding=${FOUNDING:false}
     kvorum.zone=${ZONE}
     kvorum.backup.folder=${BUCKET_FOLDER}
     kvorum.backup.prune.keep=3
@@ -141,8 +140,6 @@ spec:
               value: "1"
             - name: CLUSTER
               valueFrom: {configMapKeyRef: {name: kv-cluster, key: name}}
-            - name: FOUNDING # true only for the first start
-              valueFrom: {configMapKeyRef: {name: kv-cluster, key: founding, optional: true}}
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - name: POD_NAME

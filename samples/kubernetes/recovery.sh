@@ -140,11 +140,6 @@ END
       [ -z "$old" ] || fail "the others need empty volumes: kubectl delete pvc $old"
     fi
     await_ready "$pod"
-    # If founding was left on, three empty seeds could form a cluster. One alone waits for the data.
-    if [ "$number" -gt 2 ]; then
-      [ "$replicas" != 1 ] || run_pods 2 $((number - 1))
-      await_ready kv-2
-    fi
     run_pods 0 "$2"
     await_copies
     kubectl annotate statefulset kv recovering-

@@ -47,10 +47,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Start three nodes, usually in three processes, with the same {@link Builder#seeds seeds} and
- * {@link Builder#replicas replicas(3)}. The nodes form the cluster automatically, and later nodes
- * join it. Then read and write through {@link #kv()} on any node. Without a majority of the
- * replicas, calls end with UnavailableException. A process that holds no replica uses a {@link
- * KvorumClient}.
+ * {@link Builder#replicas replicas(3)}. Beyond loopback, found the cluster once with {@code kv init
+ * --at}. Later nodes join it. Then read and write through {@link #kv()} on any node. Without a
+ * majority of the replicas, calls end with UnavailableException. A process that holds no replica
+ * uses a {@link KvorumClient}.
  *
  * <p><b>Durability.</b> An acknowledged write is fsynced in the Raft log of a majority, in every
  * sync mode. It survives killed processes and power loss as long as a majority of the directories
@@ -553,9 +553,9 @@ public final class KvNode implements AutoCloseable {
      * every start. A DNS name with several addresses stands for all of them.
      *
      * <p>A node on an empty directory joins the cluster of the seeds. With {@link #replicas}, seeds
-     * that are all empty form a new cluster. Without that setting they never do: a cluster then
-     * begins by {@link #init}, {@link #restore} or {@link Recovery}, and {@link #start} throws
-     * UnavailableException if no seed answers within the request timeout.
+     * that are all empty form a new cluster, see {@link #founding}. Without that setting they never
+     * do: a cluster then begins by {@link #init}, {@link #restore} or {@link Recovery}, and {@link
+     * #start} throws UnavailableException if no seed answers within the request timeout.
      *
      * <p>The default {@link #address} of a node is its host name with the port of the seeds. The
      * default {@link #peer(String) id} is the first label of the host name. A directory of a
@@ -571,12 +571,12 @@ public final class KvNode implements AutoCloseable {
      * Sets the number of voting replicas that the cluster keeps of each group, 1 to 7; 3 is usual.
      * Without this setting, members change only by calls such as {@link KvNode#addMember}.
      *
-     * <p>With {@link #seeds}, the cluster also forms automatically, once every seed runs on an
-     * empty directory and no member of an earlier cluster responds. A DNS name must resolve to at
-     * least this many nodes. {@link #start} waits until the cluster is founded, so start the nodes
-     * concurrently. The cluster accepts no writes until it can store the usual number of copies,
-     * and the start of a seed waits up to 30 s for that. Within that time it waits up to 5 s for
-     * the remaining seeds to vote, so that the cluster survives a failover.
+     * <p>With {@link #seeds}, the cluster can be {@linkplain #founding founded} once every seed
+     * runs on an empty directory and no member of an earlier cluster responds. A DNS name must
+     * resolve to at least this many nodes. {@link #start} waits until the cluster is founded, so
+     * start the nodes concurrently. The cluster accepts no writes until it can store the usual
+     * number of copies, and the start of a seed waits up to 30 s for that. Within that time it
+     * waits up to 5 s for the remaining seeds to vote, so that the cluster survives a failover.
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException(
@@ -584,15 +584,17 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
-     * Sets whether nodes on empty directories may form a new cluster; true by default. Set it to
-     * false in production once the cluster exists: empty nodes cannot distinguish a first start
-     * from the loss of all disks. One seed with this setting prevents founding on all seeds, but
-     * give it to every node.
+     * Sets whether nodes on empty directories found a cluster by themselves. They cannot
+     * distinguish a first start from the loss of all disks. So by default only a standalone node
+     * does, and initial members that are all on loopback and have all answered that they are empty.
+     * Any other cluster waits for {@code kv init --at}.
      *
-     * <p>A node with founding disabled still restarts and joins, and {@link #init}, {@link
-     * #restore} and {@link Recovery} still create a cluster. Without a cluster, {@link #start}
-     * throws UnavailableException, with {@link #seeds} after the {@link #startTimeout}. Members of
-     * a {@link #group} start, and stay unready.
+     * <p>With false, nodes on loopback wait too; one such seed is enough. True is for tests: it
+     * founds on any address, and with a majority of a {@link #group}.
+     *
+     * <p>A waiting node still joins a cluster that appears. With {@link #seeds}, {@link #start}
+     * blocks, and throws UnavailableException after the {@link #startTimeout}. Members of a {@link
+     * #group} start, and stay unready. A node that would run alone throws, and needs {@link #init}.
      */
     default Builder founding(boolean allowed) {
       throw new UnsupportedOperationException(
@@ -600,10 +602,10 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
-     * Switches {@link #founding} off while a folder holds backups, because they show that the
-     * cluster has had data. Pass the folder of {@link KvNode#keepClusterBackups}; this setting
-     * writes no backups. Founding also waits while the folder cannot be read, except on a node that
-     * runs alone, which logs a warning. A missing folder counts as empty.
+     * Prevents a {@link #founding}, also on request, while a folder holds backups, because they
+     * show that the cluster has had data. Pass the folder of {@link KvNode#keepClusterBackups};
+     * this setting writes no backups. No cluster is founded while the folder cannot be read. A
+     * missing folder counts as empty.
      */
     default Builder checkBackupsBeforeFounding(Path folder) {
       throw new UnsupportedOperationException(
@@ -788,8 +790,9 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
-     * Allows addresses that are not loopback without {@link #tls}. Replicas neither encrypt nor
-     * authenticate their messages, so every host of the network must be trusted.
+     * Allows addresses that are not loopback without {@link #tls}, and admits all users of this
+     * host. Replicas neither encrypt nor authenticate their messages, so everybody who reaches the
+     * port must be trusted.
      */
     Builder insecureTransport();
 

@@ -104,7 +104,7 @@ final class NodeBuilder
   private Transport transport = Transport.PLAIN;
   private List<String> join = List.of();
   private int replicas;
-  private boolean isFoundingOn = true;
+  private Founding.@Nullable Mode founding; // null: the addresses decide
   private @Nullable Path backups;
   private @Nullable Integer heldLevel;
   private boolean localReads;
@@ -193,7 +193,7 @@ final class NodeBuilder
 
   @Override
   public KvNode.Builder founding(boolean allowed) {
-    isFoundingOn = allowed;
+    founding = allowed ? Founding.Mode.WITH_MAJORITY : Founding.Mode.ON_REQUEST;
     return this;
   }
 
@@ -562,7 +562,7 @@ final class NodeBuilder
                 bind == null ? null : bound,
                 startTimeout,
                 hostId,
-                new Founding(isFoundingOn, backups, scheduler)),
+                new Founding(founding(self, members), backups, scheduler)),
             listener,
             insecureTransport ? transport.trustingAllUsers() : transport,
             addresses,
@@ -578,6 +578,16 @@ final class NodeBuilder
         bootstrap(self, members.size()),
         GroupProfile.first(options),
         0);
+  }
+
+  private Founding.Mode founding(PeerAddress self, Map<String, PeerAddress> members) {
+    if (founding != null) {
+      return founding;
+    }
+    List<PeerAddress> initial = new ArrayList<>(List.of(self));
+    initial.addAll(members.values());
+    seeds.forEach(seed -> initial.add(PeerAddress.of("seed", seed)));
+    return MemberNames.areOnLoopback(initial) ? Founding.Mode.WITH_ALL : Founding.Mode.ON_REQUEST;
   }
 
   private String addressOfThisHost() {

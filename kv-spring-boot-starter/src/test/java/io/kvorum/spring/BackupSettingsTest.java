@@ -141,7 +141,7 @@ class BackupSettingsTest {
                 PlainContext.start(dir.resolve("data"), "kvorum.", Map.of("founding", "false"))
                     .close())
         .rootCause()
-        .hasMessageContaining("founding is off");
+        .hasMessageContaining("founded only on request");
     assertThat(dir.resolve("data")).doesNotExist();
 
     Commit unused = KvNode.builder().dataDir(dir.resolve("data")).restore(folder);
@@ -170,6 +170,9 @@ class BackupSettingsTest {
           exchange.close();
         });
     server.start();
+    assertThatThrownBy(() -> start(bucket(server.getAddress().getPort())))
+        .hasMessageContaining("may hold the backups of an earlier cluster");
+    start(Map.of()).close(); // only an empty node must know the bucket's content
     try (var context = start(bucket(server.getAddress().getPort()))) {
       assertThat(request.join())
           .matches("/backups[?]\\S*prefix=orders%2F.*")

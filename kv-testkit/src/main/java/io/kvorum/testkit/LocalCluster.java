@@ -264,7 +264,7 @@ public final class LocalCluster implements AutoCloseable {
           .seeds(ids().stream().map(this::address).collect(Collectors.joining(",")))
           .replicas(size);
     } else {
-      builder.group(group());
+      builder.group(group()).founding(true); // a test may start only a majority
     }
     settings.accept(builder);
     return builder;

@@ -306,6 +306,7 @@ final class Kubelet implements AutoCloseable {
               " ",
               "-XX:MaxRAM=2g",
               QUICK_START,
+              "-Dkvorum.founding=false", // as beyond loopback, where real pods are
               "-Djava.io.tmpdir=" + root,
               "-Djdk.net.hosts.file=" + dir.resolve("hosts")));
     }

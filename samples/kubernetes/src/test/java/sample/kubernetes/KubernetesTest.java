@@ -286,7 +286,7 @@ class KubernetesTest {
         openssl x509 -req -in tls.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 90 \
           -extfile names -out tls.crt
         kubectl create secret generic kv-tls --from-file=tls.crt,tls.key,ca.crt
-        kubectl create configmap kv-cluster --from-literal=name=notes-1 --from-literal=founding=true
+        kubectl create configmap kv-cluster --from-literal=name=notes-1
         kubectl create secret generic notes-login --from-literal=password=secret
         kubectl create secret generic kv-bucket --from-literal=BUCKET_FOLDER=%s \
           --from-literal=BUCKET_ENDPOINT=%s --from-literal=BUCKET_REGION=%s \
@@ -299,8 +299,13 @@ class KubernetesTest {
                 S3Server.REGION,
                 S3Server.ACCESS_KEY,
                 S3Server.SECRET_KEY));
+    shell.ok(
+        """
+        kubectl wait pod/kv-0 --for=create --timeout=2m
+        kubectl wait pod/kv-0 --for=jsonpath='{.status.phase}'=Running --timeout=5m
+        kubectl exec kv-0 -- sh /config/kv init --timeout 300
+        """);
     awaitReady(3);
-    shell.ok("kubectl patch configmap kv-cluster -p '{\"data\": {\"founding\": \"false\"}}'");
   }
 
   /** No run may succeed. During an election, a run stops for another reason. */

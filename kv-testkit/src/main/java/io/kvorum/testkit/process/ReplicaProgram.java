@@ -95,6 +95,7 @@ public final class ReplicaProgram {
     KvNode.Builder builder =
         KvNode.builder()
             .dataDir(Path.of(arguments[2]))
+            .founding(true)
             .insecureTransport(); // the hosts of a test may be other than loopback
     if (has(arguments, SEEDS)) {
       builder

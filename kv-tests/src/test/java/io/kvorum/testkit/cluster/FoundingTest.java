@@ -5,14 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.simulation.Simulated;
+import io.kvorum.testkit.simulation.TestWorld;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,8 +167,62 @@ class FoundingTest {
   }
 
   @Test
+  void seedsBeyondLoopbackWaitForARequestAndRestartWithoutOne() {
+    assertNoCluster("kv init --at 10.0.0.1:7101", remote(0), remote(1), remote(2));
+    assertThat(folder.resolve("kv-0")).doesNotExist();
+    ready(remote(0).founding(true), remote(1).founding(true), remote(2).founding(true))
+        .get(0)
+        .kv()
+        .put(KEY, KEY);
+    closeAll();
+
+    assertThat(ready(remote(0), remote(1), remote(2)).get(2).kv().get(KEY)).isEqualTo(KEY);
+    closeAll();
+
+    KvNode.Builder[] lost =
+        Stream.of(0, 1, 2)
+            .map(i -> remote(i).dataDir(folder.resolve("lost-" + i)))
+            .toArray(KvNode.Builder[]::new);
+    assertNoCluster("run kv restore", lost[0], lost[1], lost[2]);
+  }
+
+  @Test
+  void aGroupOfOneBeyondLoopbackNeedsInit() {
+    KvNode.Builder lone = beyondLoopback(0).group("kv-0=10.0.0.1:7101");
+    assertThatThrownBy(lone::start)
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContainingAll("kv init " + folder.resolve("kv-0") + " --id kv-0", "kv restore");
+
+    lone.init();
+    ready(lone).get(0).kv().put(KEY, KEY);
+  }
+
+  @Test
+  void twoEmptyMembersWaitForTheThirdWhichHasTheData() {
+    List<KvNode> three = ready(ofThree(0), ofThree(1), ofThree(2));
+    three.get(0).kv().put(KEY, KEY);
+    closeAll();
+
+    List<KvNode> empty =
+        Stream.of(0, 1)
+            .map(i -> begin(ofThree(i).dataDir(folder.resolve("e" + i))).join())
+            .toList();
+    List<KvGroup> further = empty.stream().map(node -> node.groups().add("g", trio())).toList();
+    assertThatThrownBy(() -> empty.get(0).awaitLeader(LONGER_THAN_FOUNDING))
+        .isInstanceOf(UnavailableException.class);
+    assertThat(empty.get(0).ready().reason()).contains("not all initial members have answered");
+    assertThatThrownBy(() -> further.get(0).awaitLeader(LONGER_THAN_FOUNDING))
+        .isInstanceOf(UnavailableException.class);
+  }
+
+  @Test
+  void aMajorityOfNamedMembersFoundsOnlyIfItIsToldTo() {
+    ready(ofThree(0).founding(true), ofThree(1).founding(true)).get(0).kv().put(KEY, KEY);
+  }
+
+  @Test
   void oneSeedSwitchesFoundingOffAndInitStillFounds() {
-    assertNoCluster("on kv-2, founding is off", node(0), node(1), node(2).founding(false));
+    assertNoCluster("founded only on request", node(0), node(1), node(2).founding(false));
     assertThat(folder.resolve("kv-0")).doesNotExist();
 
     node(1).founding(false).init();
@@ -260,6 +317,23 @@ class FoundingTest {
 
   private KvNode.Builder named(int i) {
     return unconnected(i).group(pair());
+  }
+
+  private KvNode.Builder beyondLoopback(int i) {
+    assumeTrue(TestWorld.isSimulated(), "its addresses exist only in the simulation");
+    return unconnected(i).peer("kv-" + i, "10.0.0." + (i + 1) + ":7101").insecureTransport();
+  }
+
+  private KvNode.Builder remote(int i) {
+    return beyondLoopback(i).seeds("10.0.0.1:7101,10.0.0.2:7101,10.0.0.3:7101").replicas(3);
+  }
+
+  private KvNode.Builder ofThree(int i) {
+    return unconnected(i).group(trio());
+  }
+
+  private String trio() {
+    return pair() + ",kv-2=" + addresses.get(2);
   }
 
   private String pair() {

@@ -206,7 +206,7 @@ class MembersTest {
     KvNode shared = nodes.get("n3");
     shared.kv().withTimeout(PATIENCE).put(KEY, "ours".getBytes(UTF_8));
     for (String id : List.of("n4", "n5")) {
-      start(id, described(id).group(group("n3", "n4", "n5")));
+      start(id, described(id).group(group("n3", "n4", "n5")).founding(true));
     }
     nodes.get("n4").kv().withTimeout(PATIENCE).put(KEY, "theirs".getBytes(UTF_8));
     nodes.get("n5").kv().withTimeout(PATIENCE).put(KEY, "theirs".getBytes(UTF_8));

@@ -141,6 +141,7 @@ final class DeadNewcomerTest {
               .dataDir(kernel.folder().resolve(id))
               .peer(id, "192.0.2." + number + ":7000")
               .requestTimeout(Duration.ofMinutes(2))
+              .founding(true)
               .insecureTransport();
       CompletableFuture<KvNode> node = process.spawn("test", settings.apply(builder)::start);
       nodes.add(node);

@@ -134,6 +134,7 @@ final class Deployment {
     node.cluster(cluster)
         .peer(machine.id, machine.address)
         .insecureTransport()
+        .founding(true)
         .fsmSyncMode(shape.syncMode())
         .checkpointEvery(shape.checkpointEvery())
         .startTimeout(Duration.ofSeconds(20));

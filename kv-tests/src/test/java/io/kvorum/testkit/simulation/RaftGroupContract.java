@@ -311,6 +311,7 @@ abstract class RaftGroupContract {
     return builder(id)
         .peer(id, address(id))
         .insecureTransport()
+        .founding(true)
         .checkpointEvery(10)
         .electionTimeout(Duration.ofMillis(2_000), Duration.ofMillis(2_500));
   }

@@ -33,6 +33,7 @@ class KvorumReplica extends KvTarget {
             .dataDir(folder)
             .peer(id(place.self()))
             .group(members(place))
+            .founding(true)
             .storeOptions(StoreOptions.defaults().withMemoryBudget(place.memoryBytes()))
             .fsmSyncMode(mode)
             .start();

@@ -275,6 +275,11 @@ public final class Node<E extends NodeExtension> {
     }
 
     @Override
+    public boolean isPlacedAsNew() {
+      return extension.isPlacedAsNew(group);
+    }
+
+    @Override
     public Optional<String> unready() {
       return watchdog.unready();
     }

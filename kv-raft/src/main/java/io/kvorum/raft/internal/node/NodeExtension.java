@@ -28,6 +28,11 @@ public interface NodeExtension extends ReplicaOwner {
     return ReplicaOwner.super.timestamps(scope);
   }
 
+  /** As {@link #isPlacedAsNew()}, for an additional group. */
+  default boolean isPlacedAsNew(String group) {
+    return false;
+  }
+
   /** Begins the background work, after the replicas in the directory were started. */
   default void start() {}
 

@@ -53,6 +53,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,8 @@ public final class AdminClient implements AutoCloseable {
 
   /** A node takes a few seconds, and the other nodes may be out of reach from here. */
   private static final Duration DIAGNOSIS = Duration.ofSeconds(20);
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final List<String> addresses;
   private final Duration timeout;
@@ -174,6 +177,43 @@ public final class AdminClient implements AutoCloseable {
   }
 
   // ---- the cluster -----------------------------------------------------------------------------
+
+  /**
+   * Has the nodes that wait on empty directories found their cluster, and waits for its leader.
+   *
+   * @throws UnavailableException if not all initial members say in time that they are empty
+   * @throws io.kvorum.api.InvalidArgumentException if the node belongs to a cluster
+   */
+  public void found() {
+    CallProto found =
+        CallProto.newBuilder().setGroupStep(GroupStepProto.newBuilder().setFound(true)).build();
+    Deadline accepted = scheduler.deadline(timeout);
+    for (int tries = 0; ; tries++) {
+      String address = addresses.get(tries % addresses.size());
+      try {
+        Object unused =
+            Waiting.until(
+                accepted.plus(GRACE),
+                CallEffect.CHANGES.call(first.links, address, found),
+                CallEffect.CHANGES::lost);
+        break;
+      } catch (UnavailableException e) {
+        if (accepted.hasPassed()) {
+          throw e;
+        }
+        scheduler.pause(POLL_NANOS, "while waiting for the nodes");
+      }
+    }
+    Deadline led = scheduler.deadline(timeout);
+    while (Blocking.join(first.cache.askFirst())
+        .flatMap(reply -> Blocking.join(first.cache.askLeader(reply.view())))
+        .isEmpty()) {
+      if (led.hasPassed()) {
+        throw CallEffect.CHANGES.lost("the cluster has no leader yet; see the nodes' logs", null);
+      }
+      scheduler.pause(POLL_NANOS, "while waiting for a leader");
+    }
+  }
 
   /**
    * Which group holds which keys.

@@ -32,6 +32,7 @@ import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.health.AdditionalGroups;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.read.TimestampSource;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -426,6 +427,12 @@ public final class NodeServices implements NodeExtension {
   @Override
   public Optional<AdditionalGroups> additionalGroups() {
     return Optional.of(monitor);
+  }
+
+  @Override
+  public boolean isPlacedAsNew(String group) {
+    PlacementProto.Group placed = sharding.knownPlacement().groups().get(group);
+    return placed != null && placed.getFounding();
   }
 
   @Override

@@ -143,6 +143,7 @@ final class RouteCalls {
   private static ResultProto.Builder take(NodeServices groups, GroupStepProto step, Origin origin) {
     Duration timeout = Duration.ofMillis(step.getTimeoutMillis());
     switch (step.getKindCase()) {
+      case FOUND -> groups.replicas().first().requestFounding();
       case SPREAD -> groups.route(Routes.all(Sharding.FIRST));
       case CREATE -> groups.control().createGroup(step.getGroup(), timeout);
       case RETIRE -> groups.retire(step.getGroup(), timeout);

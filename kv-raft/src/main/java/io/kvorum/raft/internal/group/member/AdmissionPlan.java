@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Decides what a replica that may not vote yet does after each round of greetings. It sends
- * nothing, stores nothing and never waits: {@link EligibilityCheck} takes the steps. One thread.
+ * nothing, stores nothing and never waits: {@link EligibilityCheck} takes the steps. One thread,
+ * except for {@link #objection}.
  */
 final class AdmissionPlan {
 
@@ -35,29 +35,28 @@ final class AdmissionPlan {
   private static final long LOG_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final boolean joins;
-  private final Supplier<Optional<String>> foundingObjection;
+  private final EligibilityCheck.FoundingRule rule;
   private final BooleanSupplier isAfterRemoval;
   private final long timeoutNanos;
   private final LongSupplier nanos;
 
   private boolean hasLogged;
-  private Optional<String> objection = Optional.empty();
+  private volatile Optional<String> objection = Optional.empty();
   private long majoritySince; // of a first start; 0: there was none yet
 
   /**
    * @param joins whether the replica was started to join a group, and so never founds one
-   * @param foundingObjection why the members may not begin a new group
    * @param isAfterRemoval whether the node has deleted its earlier data of the group
    * @param timeout the longest time that an election may take
    */
   AdmissionPlan(
       boolean joins,
-      Supplier<Optional<String>> foundingObjection,
+      EligibilityCheck.FoundingRule rule,
       BooleanSupplier isAfterRemoval,
       Duration timeout,
       LongSupplier nanos) {
     this.joins = joins;
-    this.foundingObjection = foundingObjection;
+    this.rule = rule;
     this.isAfterRemoval = isAfterRemoval;
     this.timeoutNanos = timeout.toNanos();
     this.nanos = nanos;
@@ -78,10 +77,16 @@ final class AdmissionPlan {
    * @param askedAfterNanos how long the replica had waited when the round began
    */
   Step next(Answers answers, boolean haveGreeted, long askedAfterNanos) {
+    boolean isFirstStart = !joins && answers.showAFirstStart();
+    Optional<String> found =
+        rule.objection(isFirstStart && answers.areAll()).filter(any -> isFirstStart);
+    hasLogged &= found.isEmpty() || found.equals(objection);
+    objection = found;
     if (answers.standings().stream().anyMatch(HandshakeState::beganWithAsker)) {
       return Step.VOTE;
     } else if (answers.showAFirstStart()) {
-      return mayFound(answers, haveGreeted) ? Step.FOUND : Step.WAIT;
+      // For a replica that joins, the members that remember are away.
+      return !joins && found.isEmpty() && mayFound(answers, haveGreeted) ? Step.FOUND : Step.WAIT;
     } else if (joins && answers.standings().isEmpty()) {
       // Another replica may have joined a group of one meanwhile, and would take this replica for a
       // stranger.
@@ -92,15 +97,6 @@ final class AdmissionPlan {
   }
 
   private boolean mayFound(Answers answers, boolean haveGreeted) {
-    if (joins) {
-      return false; // the members that remember are away
-    }
-    Optional<String> before = objection;
-    objection = foundingObjection.get();
-    if (objection.isPresent()) {
-      hasLogged &= objection.equals(before);
-      return false;
-    }
     if (majoritySince == 0) {
       majoritySince = nanos.getAsLong();
     }
@@ -111,7 +107,7 @@ final class AdmissionPlan {
     return (answers.areAll() || late) && haveGreeted;
   }
 
-  /** Why the members could not begin a new group when that was last considered. */
+  /** Why the members could not begin a new group in the last round. */
   Optional<String> objection() {
     return objection;
   }

@@ -33,7 +33,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,8 +66,18 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
+  /** Decides whether members without data may begin a new group. */
+  @FunctionalInterface
+  public interface FoundingRule {
+
+    /** Why they may not; called after each round of greetings, and must not block. */
+    Optional<String> objection(boolean areAllEmpty);
+  }
+
   private static final Logger LOG = LoggerFactory.getLogger(EligibilityCheck.class);
 
+  private static final String NOT_FOUNDED =
+      "no member with data answers, and no new group is formed: ";
   private static final long PAUSE_MILLIS = 100;
   private static final long LONG_PAUSE_MILLIS = 300;
 
@@ -109,7 +118,6 @@ public final class EligibilityCheck implements AutoCloseable {
    * @param members names of all members, this replica included, as its log or its settings have
    *     them
    * @param joins whether it was started to join a group that exists, and so never founds a group
-   * @param foundingObjection why the members may not begin a new group; must not block
    * @param peers asks another member, by its name, or by its address if the settings do not name it
    * @param leads whether this replica leads now
    * @param failed called when the replica must stop
@@ -121,7 +129,7 @@ public final class EligibilityCheck implements AutoCloseable {
       String address,
       Set<String> members,
       boolean joins,
-      Supplier<Optional<String>> foundingObjection,
+      FoundingRule founding,
       AdmissionState memory,
       PeerIncarnations incarnations,
       VotingEligibility eligibility,
@@ -137,8 +145,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.scheduler = scheduler;
     this.others = new OtherMembers(self, members, peers, scheduler);
     this.plan =
-        new AdmissionPlan(
-            joins, foundingObjection, memory::isAfterRemoval, timeout, scheduler::nanos);
+        new AdmissionPlan(joins, founding, memory::isAfterRemoval, timeout, scheduler::nanos);
     this.memory = memory;
     this.hasForgotten = memory.isOlderCopy();
     this.incarnations = incarnations;
@@ -155,6 +162,11 @@ public final class EligibilityCheck implements AutoCloseable {
       ofNode = first;
       first.additionalGroups.add(this);
     }
+  }
+
+  /** Why the empty members have not begun a new group; empty if that is not what they wait for. */
+  public Optional<String> foundingObjection() {
+    return plan.objection().filter(any -> !eligibility.hears()).map(why -> NOT_FOUNDED + why);
   }
 
   /* Whether the replica would vote on the word of its directory. */
@@ -586,15 +598,15 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private void tell(long begin, Map<String, Throwable> silent) {
     if (plan.takeWarning(begin)) {
-      Optional<String> objection = plan.objection();
+      Optional<String> objection = foundingObjection();
       Map<String, String> reasons = new TreeMap<>();
       silent.forEach((peer, error) -> reasons.put(peer, CompletionCause.reason(error)));
-      if (objection.isPresent()) {
+      if (objection.isPresent() && !memory.isAfterRemoval()) {
         LOG.warn(
-            "{}: refusing to bootstrap a new cluster. All members are empty, so this node"
-                + " keeps waiting. Reason: {}",
+            "{}: {}{}",
             self,
-            objection.get());
+            objection.get(),
+            reasons.isEmpty() ? "" : ". No answer from: " + reasons);
         return;
       } else if (memory.isAfterRemoval()) {
         LOG.warn(

@@ -44,12 +44,13 @@
  * admitted only when its membership is committed, because the addition can still be broken off.
  *
  * <p>A group that starts for the first time has nothing to remember. When a majority of the
- * members, this replica included, was never admitted, and all others can be reached and say the
- * same or cannot be reached for some seconds, this replica is admitted. It records which
- * directories were there, as some of them may still be asking when it has gone ahead; it tells
- * these replicas that they began together, and they are admitted, too. While a majority of the
- * directories is there, no replica with a lost directory can mistake its start for the first start.
- * A replica that was never started counts as one whose directory is lost.
+ * members, this replica included, was never admitted, and all others say the same, this replica is
+ * admitted if its {@code FoundingRule} agrees. The rule may also let it go on without members that
+ * cannot be reached for some seconds. The replica records which directories were there, as some of
+ * them may still be asking when it has gone ahead; it tells these replicas that they began
+ * together, and they are admitted, too. While a majority of the directories is there, no replica
+ * with a lost directory can mistake its start for the first start. A replica that was never started
+ * counts as one whose directory is lost.
  *
  * <p>A node that deletes its data of a group records the deletion. When such a group is made again,
  * a member that does not answer may still have the old data, and could win an election with it. So

@@ -20,6 +20,7 @@ import io.kvorum.raft.internal.node.membership.Leadership;
 import io.kvorum.raft.internal.node.membership.Membership;
 import io.kvorum.raft.internal.node.membership.Removal;
 import io.kvorum.raft.internal.node.membership.Standby;
+import io.kvorum.raft.internal.node.resources.Founding;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
@@ -76,6 +77,7 @@ final class MemberSide {
     this.submitter = writeSide.submitter;
     this.scheduler = context.scheduler();
     NodeSettings settings = context.settings();
+    Founding founding = settings.startup().founding();
     PeerLinks links = handle.links();
     StoreReader served = ServedStore.of(state);
     this.leadership =
@@ -117,7 +119,10 @@ final class MemberSide {
             settings.self().address(),
             context.directory().identity().members(),
             !context.group().join().isEmpty(),
-            context.group()::foundingObjection,
+            areAllEmpty ->
+                context.group().profile().name() == null
+                    ? founding.objection(areAllEmpty, settings.self().address())
+                    : founding.objectionToAdditional(areAllEmpty || owner.isPlacedAsNew()),
             context.directory().identity(),
             context.directory().incarnations(),
             handle.eligibility(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreReader;
@@ -393,6 +394,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
 
   private String whyNoLeader() {
     return UnreachableVoters.of(server.voters(), links.unreachable()).orElse("no leader is known")
+        + memberSide.eligibilityCheck.foundingObjection().map(why -> "; " + why).orElse("")
         + handle.identities().refusedCandidate().map(why -> "; " + why).orElse("");
   }
 
@@ -563,6 +565,15 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
 
   public FoundingGate founding() {
     return writeSide.founding;
+  }
+
+  /** Takes an operator's request to found the cluster. */
+  public void requestFounding() {
+    if (context.directory().identity().isAdmitted() || !context.group().join().isEmpty()) {
+      throw new InvalidArgumentException(
+          "node " + context.id() + " already belongs to a cluster; a cluster is founded only once");
+    }
+    context.settings().startup().founding().request();
   }
 
   public GroupLevel level() {

@@ -41,6 +41,11 @@ public interface ReplicaOwner {
     return Optional.empty();
   }
 
+  /** Whether the placement catalog vouches that the group has never had a leader. */
+  default boolean isPlacedAsNew() {
+    return false;
+  }
+
   /** The log has replaced the catalog in the replica's store. */
   default void catalogChanged() {}
 

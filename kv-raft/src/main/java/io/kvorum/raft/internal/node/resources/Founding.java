@@ -18,57 +18,116 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The user's conditions for founding a cluster on empty directories: founding must be on, and the
- * backup folder must hold no backups. Joining is never restricted. Thread-safe.
+ * Decides whether nodes on empty directories may found a cluster. A first start looks like the loss
+ * of all disks, so most clusters wait for an operator's request. The request lives in memory, and
+ * only while all initial members answer that they are empty. Joining is never restricted.
+ * Thread-safe.
  */
 public final class Founding {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Founding.class);
+  /** When empty nodes found a cluster. They never do while its backup folder holds backups. */
+  public enum Mode {
+    /** By themselves, and a majority of the named members is enough. */
+    WITH_MAJORITY,
+    /** By themselves, once all initial members have answered that they are empty. */
+    WITH_ALL,
+    /** As {@link #WITH_ALL}, but only on request. */
+    ON_REQUEST
+  }
+
   private static final Duration READ_EVERY = Duration.ofSeconds(2);
-  private static final String OFF =
-      "founding is off. If the cluster has lost its data, run kv recover on a remaining"
-          + " directory, or kv restore. To start an empty cluster, run kv init for one seed, or"
-          + " start once with founding(true) (in Spring Boot: kvorum.founding=true)";
+  private static final String SILENT = "not all initial members have answered that they are empty";
 
-  /**
-   * The result of reading the backup folder.
-   *
-   * @param objection empty if the folder was read, and holds no backups
-   */
-  private record Finding(boolean hasBackups, Optional<String> objection) {}
-
-  private final boolean isOn;
+  private final Mode mode;
   private final @Nullable Path backups;
   private final Scheduler scheduler;
 
   // guarded by this
-  private Finding last;
-  private @Nullable CompletableFuture<Finding> reading;
+  private Optional<String> last; // of the folder
+  private @Nullable CompletableFuture<Optional<String>> reading;
   private Deadline nextRead;
+  private Optional<String> obstacle = Optional.of(SILENT);
+  private boolean isRequested;
 
   /**
    * @param backups the folder of the cluster's backups; null if none is known
    */
-  public Founding(boolean isOn, @Nullable Path backups, Scheduler scheduler) {
-    this.isOn = isOn;
+  public Founding(Mode mode, @Nullable Path backups, Scheduler scheduler) {
+    this.mode = mode;
     this.backups = backups;
     this.scheduler = scheduler;
     this.last = unreadable("no answer yet");
     this.nextRead = scheduler.passed();
   }
 
+  public Mode mode() {
+    return mode;
+  }
+
+  /** Says that a cluster waits for a request, and gives the commands that end the wait. */
+  public static String advice(String initArguments) {
+    return "beyond loopback, and with founding(false), a cluster is founded only on request. For a"
+        + " new, empty cluster, run once: kv init "
+        + initArguments
+        + ". If the cluster has lost its data, run kv restore, or kv recover on a remaining"
+        + " directory";
+  }
+
+  /** Notes what the last round of questions has found against a founding. That ends a request. */
+  public synchronized void note(Optional<String> found) {
+    obstacle = found;
+    isRequested &= found.isEmpty();
+  }
+
   /**
-   * Why no cluster may be founded now, and what to do; empty if one may. Poll it: the folder is
-   * read in the background, so that a bucket that hangs does not delay a join.
+   * Takes an operator's request.
+   *
+   * @throws UnavailableException if the last round has found an obstacle
    */
-  public synchronized Optional<String> objection() {
-    if (!isOn) {
-      return Optional.of(OFF);
-    } else if (backups == null) {
+  public synchronized void request() {
+    if (obstacle.isPresent()) {
+      throw new UnavailableException("no cluster was founded: " + obstacle.get(), null);
+    }
+    isRequested = true;
+  }
+
+  public synchronized boolean isRequested() {
+    return isRequested;
+  }
+
+  /**
+   * Notes a round among the named members of a first group, and returns why they may not found it.
+   *
+   * @param address of this node
+   */
+  public synchronized Optional<String> objection(boolean areAllEmpty, String address) {
+    Optional<String> ofBackups = backupObjection();
+    note(ofBackups.or(() -> silence(areAllEmpty)));
+    if (ofBackups.isPresent() || mode == Mode.WITH_MAJORITY) {
+      return ofBackups;
+    }
+    return mode == Mode.ON_REQUEST && !isRequested
+        ? Optional.of(advice("--at " + address))
+        : obstacle;
+  }
+
+  /** Why the members of an additional group may not found it. They need no request. */
+  public Optional<String> objectionToAdditional(boolean areAllEmpty) {
+    return silence(areAllEmpty || mode == Mode.WITH_MAJORITY);
+  }
+
+  private static Optional<String> silence(boolean areAllEmpty) {
+    return areAllEmpty ? Optional.empty() : Optional.of(SILENT);
+  }
+
+  /**
+   * Why the backup folder forbids a founding, and what to do; empty if it does not. Poll it: the
+   * folder is read in the background, so that a bucket that hangs does not delay a join.
+   */
+  public synchronized Optional<String> backupObjection() {
+    if (backups == null) {
       return Optional.empty();
     }
     if (reading != null && reading.isDone()) {
@@ -79,72 +138,60 @@ public final class Founding {
       nextRead = scheduler.deadline(READ_EVERY);
       reading = readAsync(backups);
     }
-    return last.objection();
+    return last;
   }
 
   /**
-   * The check for a node that runs alone. Such a node does not wait for an unreadable folder.
+   * The check for a node that runs alone, and so waits for nobody.
    *
-   * @throws UnavailableException if founding is off, or the folder holds backups
+   * @throws UnavailableException if it needs a request, or the folder may hold backups
    */
-  public void checkAlone(Path dataDir, Duration timeout) {
-    String refusal = dataDir + " holds no data, and no new cluster is formed: ";
-    if (!isOn) {
-      throw new UnavailableException(refusal + OFF, null);
+  public void checkAlone(GroupSettings settings) {
+    Optional<String> objection = Optional.empty();
+    if (mode == Mode.ON_REQUEST) {
+      String names = " --id " + settings.self().id() + " --cluster " + settings.cluster();
+      objection = Optional.of(advice(settings.dataDir() + names));
     } else if (backups != null) {
-      Finding found =
+      long millis = settings.node().requestTimeout().toMillis();
+      objection =
           Blocking.join(
               scheduler.completeOnTimeout(
-                  readAsync(backups),
-                  unreadable("no answer"),
-                  timeout.toMillis(),
-                  TimeUnit.MILLISECONDS));
-      if (found.hasBackups()) {
-        throw new UnavailableException(refusal + found.objection().orElseThrow(), null);
-      }
-      found
-          .objection()
-          .ifPresent(
-              why ->
-                  LOG.warn(
-                      "could not check whether there is a backup to restore; starting anyway with"
-                          + " the empty data directory {}. Cause: {}",
-                      dataDir,
-                      why));
+                  readAsync(backups), unreadable("no answer"), millis, TimeUnit.MILLISECONDS));
+    }
+    if (objection.isPresent()) {
+      throw new UnavailableException(
+          settings.dataDir() + " holds no data, and no new cluster is formed: " + objection.get(),
+          null);
     }
   }
 
-  private CompletableFuture<Finding> readAsync(Path folder) {
+  private CompletableFuture<Optional<String>> readAsync(Path folder) {
     return CompletableFuture.supplyAsync(
             () -> read(folder), task -> scheduler.start("kvorum-founding", task))
         .exceptionally(error -> unreadable(CompletionCause.reason(error)));
   }
 
-  private Finding read(Path folder) {
+  private Optional<String> read(Path folder) {
     try {
       // holdsBackups takes an inaccessible folder for a missing one.
       if (Files.readAttributes(folder, BasicFileAttributes.class).isDirectory()
           && Folders.holdsBackups(folder)) {
-        return new Finding(
-            true,
-            Optional.of(
-                folder
-                    + " holds the backups of an earlier cluster. To get its data back, run kv"
-                    + " restore for one node. To start an empty cluster, move the backups away or"
-                    + " choose another folder"));
+        return Optional.of(
+            folder
+                + " holds the backups of an earlier cluster. To get its data back, run kv"
+                + " restore for one node. To start an empty cluster, move the backups away or"
+                + " choose another folder");
       }
-      return new Finding(false, Optional.empty());
+      return Optional.empty();
     } catch (NoSuchFileException e) {
-      return new Finding(false, Optional.empty());
+      return Optional.empty();
     } catch (IOException e) {
       return unreadable(DiskError.reason(e));
     }
   }
 
-  private Finding unreadable(String why) {
-    return new Finding(
-        false,
-        Optional.of(
-            backups + " may hold the backups of an earlier cluster, and cannot be read: " + why));
+  private Optional<String> unreadable(String why) {
+    return Optional.of(
+        backups + " may hold the backups of an earlier cluster, and cannot be read: " + why);
   }
 }

@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -125,11 +124,6 @@ public record GroupSettings(
   /** Whether the group has members that stay learners: the first one, if replicas are placed. */
   public boolean keepsLearners() {
     return node.replicas() > 0 && profile.name() == null;
-  }
-
-  /** See {@link Founding#objection}. It does not apply to additional groups. */
-  public Optional<String> foundingObjection() {
-    return profile.name() == null ? node.startup().founding().objection() : Optional.empty();
   }
 
   /** Whether these settings fit the first replica of a new or restored group. */

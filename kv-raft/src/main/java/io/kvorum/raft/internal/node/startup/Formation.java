@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
+import io.kvorum.raft.internal.node.resources.Founding;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.raft.internal.runtime.Backoff;
@@ -39,10 +40,10 @@ import org.slf4j.LoggerFactory;
  * learner restarts this way too, and calls the empty seeds while it waits for a voter.
  *
  * <p>A round in which every seed says that its directory is empty gives the node a <em>view</em>:
- * the ids of the seeds. It has none while {@code Founding} objects. The node founds the cluster if
- * its id is the lowest in its view, and every other seed reports the same view. Nothing is stored
- * before that, so a start may end at any time. {@code docs/design/tla/Formation.tla} is a model of
- * this.
+ * the ids of the seeds. It has none while the {@link Founding} of a seed objects, or needs a
+ * request that no seed has got. The node founds the cluster if its id is the lowest in its view,
+ * and every other seed reports the same view. Nothing is stored before that, so a start may end at
+ * any time. {@code docs/design/tla/Formation.tla} is a model of this.
  */
 final class Formation {
 
@@ -57,8 +58,11 @@ final class Formation {
   private static final String CLUSTER = "forming-cluster";
   private static final String VIEW = "forming-view";
   private static final String OBJECTION = "forming-objection";
+  private static final String NEEDS_REQUEST = "forming-needs-request";
+  private static final String HAS_REQUEST = "forming-has-request";
 
   private final GroupSettings settings;
+  private final Founding founding;
   private final MemberNames.Names names;
   private final String start;
   private final boolean isUsed; // the directory
@@ -75,6 +79,7 @@ final class Formation {
 
   Formation(GroupSettings settings, MemberNames.Names names) {
     this.settings = settings;
+    this.founding = settings.node().startup().founding();
     this.names = names;
     this.start = settings.node().scheduler().uuid().toString();
     this.isUsed = ReplicaIdentity.find(settings.dataDir()).isPresent();
@@ -112,6 +117,7 @@ final class Formation {
           if (!MemberNames.isDnsName(settings.self()) || fresh.hasPassed()) {
             throw new InvalidArgumentException(String.valueOf(e.getMessage()));
           }
+          founding.note(Optional.of(String.valueOf(e.getMessage())));
           members = without(String.valueOf(e.getMessage()));
         }
         if (members != null) {
@@ -193,10 +199,32 @@ final class Formation {
         others.put(address, (nodeStatus == null ? responses.members() : nodeStatus).why());
       }
     }
+    Optional<String> found = obstacle(seeds, empty, others, hasListened);
+    boolean isSeed = empty.containsKey(settings.self().id()); // only seeds are asked for a request
+    founding.note(isSeed ? found : found.or(() -> Optional.of("this node is not a seed")));
+    if (veto == null && reportsAny(empty, NEEDS_REQUEST) && !reportsAny(empty, HAS_REQUEST)) {
+      String seed = isSeed ? settings.self().address() : seeds.addresses().iterator().next();
+      return without(found.orElse("all seeds are empty") + "; " + Founding.advice("--at " + seed));
+    } else if (found.isPresent()) {
+      return without(found.get());
+    }
+    return founds(empty) ? Map.of() : null;
+  }
+
+  private static boolean reportsAny(Map<String, Map<String, String>> seeds, String fact) {
+    return seeds.values().stream().anyMatch(facts -> Boolean.parseBoolean(facts.get(fact)));
+  }
+
+  /* Why no cluster may be founded, not even on request. */
+  private Optional<String> obstacle(
+      Seeds seeds,
+      Map<String, Map<String, String>> empty,
+      Map<String, String> others,
+      boolean hasListened) {
     String known = veto;
     int needed = seeds.isOpen() ? settings.node().replicas() : 1;
     if (known != null) {
-      return without(
+      return Optional.of(
           "no member answers, and no new cluster is formed: "
               + known
               + "; "
@@ -206,13 +234,7 @@ final class Formation {
               + " data directories away");
     }
     objection =
-        settings
-            .node()
-            .startup()
-            .founding()
-            .objection()
-            .map(why -> "on " + settings.self().id() + ", " + why)
-            .orElse("");
+        founding.backupObjection().map(why -> "on " + settings.self().id() + ", " + why).orElse("");
     Optional<String> objected =
         Stream.concat(
                 Stream.of(objection),
@@ -220,22 +242,22 @@ final class Formation {
             .filter(why -> !why.isEmpty())
             .findFirst();
     if (objected.isPresent()) {
-      return without(
+      return Optional.of(
           "no member answers, and no new cluster is formed: "
               + objected.get()
               + (others.isEmpty() ? "" : "; " + others));
     } else if (!others.isEmpty()) {
-      return without("no member answers, and a new cluster needs all seeds: " + others);
+      return Optional.of("no member answers, and a new cluster needs all seeds: " + others);
     } else if (empty.size() < needed) {
-      return without(
+      return Optional.of(
           "a new cluster needs "
               + needed
               + " instances, but the seeds resolve only to "
               + empty.keySet());
-    } else if (!hasListened) {
-      return without("this node is still checking for an existing cluster");
     }
-    return founds(empty) ? Map.of() : null;
+    return hasListened
+        ? Optional.empty()
+        : Optional.of("this node is still checking for an existing cluster");
   }
 
   private @Nullable Map<String, String> without(String why) {
@@ -329,6 +351,10 @@ final class Formation {
             VIEW,
             view,
             OBJECTION,
-            objection));
+            objection,
+            NEEDS_REQUEST,
+            String.valueOf(founding.mode() == Founding.Mode.ON_REQUEST),
+            HAS_REQUEST,
+            String.valueOf(founding.isRequested())));
   }
 }

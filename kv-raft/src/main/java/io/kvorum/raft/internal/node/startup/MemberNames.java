@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,6 +83,21 @@ public final class MemberNames {
         maxWait,
         () -> InetAddress.getByName(member.host()),
         scheduler);
+  }
+
+  /** Whether each of these hosts leads only to loopback. It stops at the first other. */
+  public static boolean areOnLoopback(List<PeerAddress> members) {
+    try {
+      for (PeerAddress member : members) {
+        InetAddress[] all = InetAddress.getAllByName(member.host());
+        if (!Stream.of(all).allMatch(InetAddress::isLoopbackAddress)) {
+          return false;
+        }
+      }
+      return true;
+    } catch (UnknownHostException e) {
+      return false;
+    }
   }
 
   /** Warns if a replica is to listen under a name of its host that leads to loopback there. */

@@ -40,11 +40,7 @@ public record StartPlan(GroupSettings settings, boolean grows) {
     }
     if (settings.members().size() == 1
         && !Files.exists(settings.dataDir().resolve(ReplicaIdentity.FILE))) {
-      settings
-          .node()
-          .startup()
-          .founding()
-          .checkAlone(settings.dataDir(), settings.node().requestTimeout());
+      settings.node().startup().founding().checkAlone(settings);
     }
     return new StartPlan(settings, false);
   }

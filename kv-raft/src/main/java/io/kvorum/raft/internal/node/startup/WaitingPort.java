@@ -2,10 +2,12 @@
 package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.raft.internal.net.protocol.Addressed;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.net.tls.Right;
 import io.kvorum.raft.internal.node.resources.Bootstrap;
 import io.kvorum.raft.internal.node.resources.Environment;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
@@ -88,9 +90,23 @@ final class WaitingPort {
       called(greeting.asker(), List.of(greeting.address()), sender);
     } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
       called(probe.asker(), List.of(), sender);
+    } else if (request instanceof PeerRequest.Call call && call.call().getGroupStep().hasFound()) {
+      return CompletableFuture.completedFuture(requestFounding(sender));
     }
     return CompletableFuture.completedFuture(
         request instanceof PeerRequest.AskNodeStatus ? nodeStatus.get() : starting(obstacle.get()));
+  }
+
+  /* No host is a member yet, so the hosts that may become one stand in. */
+  private PeerAnswer requestFounding(PeerIdentity sender) {
+    if (!sender.may(Right.ADMIN)
+        && !sender.may(Right.JOIN)
+        && !sender.isAt(settings.self().address())) {
+      return PeerAnswer.Refused.accessDenied(
+          Refusal.INVALID, sender + " may not found a cluster: that needs allowAdmin or allowJoin");
+    }
+    settings.node().startup().founding().request();
+    return new PeerAnswer.Result(ResultProto.getDefaultInstance());
   }
 
   /* A member need not have the right to join. Without that right, its call prevents a founding and

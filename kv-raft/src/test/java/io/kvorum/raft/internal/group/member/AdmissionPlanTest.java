@@ -25,7 +25,11 @@ final class AdmissionPlanTest {
 
   private AdmissionPlan plan(boolean joins) {
     return new AdmissionPlan(
-        joins, () -> objection, () -> isAfterRemoval, Duration.ofNanos(TIMEOUT), () -> now);
+        joins,
+        areAllEmpty -> objection,
+        () -> isAfterRemoval,
+        Duration.ofNanos(TIMEOUT),
+        () -> now);
   }
 
   private static Answers ofThree(HandshakeState... others) {
