@@ -4,8 +4,9 @@ package io.kvorum.api;
 import io.kvorum.api.internal.text.KeyText;
 
 /**
- * The codec of a {@link KvMap} cannot decode a stored key or value. Another program, or another
- * version of the codec, has written it. The message names the key.
+ * The codec of a {@link KvMap} cannot decode a stored key or value, or an edit would lose a part of
+ * the value. Another program, or another version of the codec, has written it. The message names
+ * the key.
  *
  * <pre>{@code
  * try {
@@ -36,6 +37,11 @@ public final class CodecException extends KvException {
             + " cannot be decoded; it was probably written with another codec: "
             + cause.getMessage(),
         cause);
+    this.key = key.clone();
+  }
+
+  CodecException(byte[] key, String problem) {
+    super("the value of the entry " + KeyText.of(key) + " " + problem, null);
     this.key = key.clone();
   }
 

@@ -6,6 +6,7 @@ import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.Digest;
 import io.kvorum.api.internal.codec.KeyFormat;
+import io.kvorum.api.internal.codec.OrderedCodec;
 import io.kvorum.api.internal.codec.RecordCodec;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -74,6 +75,11 @@ final class MapFormat<K, V> {
   byte[] value(V value) {
     Preconditions.notNull(value, "value");
     return values.encode(value);
+  }
+
+  /** Whether a stored value in the format of this one may have members that the codec skips. */
+  boolean maySkipMembers(byte[] encoded) {
+    return !(values instanceof OrderedCodec<?>) && JsonTree.mayHaveMembers(encoded);
   }
 
   K toKey(byte[] key) {

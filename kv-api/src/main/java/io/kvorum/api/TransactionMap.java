@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,14 +116,38 @@ public final class TransactionMap<K, V> {
     return MapFormat.expiry(transaction.expireAt(format.key(key)));
   }
 
-  /** Writes a value. */
+  /**
+   * Writes a value. If the body has read or listed the key, this is an edit, which keeps the JSON
+   * members that the codec skips. To drop them, remove the key first.
+   */
   public void put(K key, V value) {
-    guarded().put(format.key(key), format.value(value));
+    byte[] stored = format.key(key);
+    guarded().put(stored, bytesToPut(stored, value));
   }
 
-  /** Writes a value that expires {@code timeToLive} after the commit. */
+  /** As {@link #put(Object, Object)}; the value expires {@code timeToLive} after the commit. */
   public void put(K key, V value, Duration timeToLive) {
-    guarded().put(format.key(key), format.value(value), timeToLive);
+    byte[] stored = format.key(key);
+    guarded().put(stored, bytesToPut(stored, value), timeToLive);
+  }
+
+  private byte[] bytesToPut(byte[] stored, V value) {
+    byte[] encoded = format.value(value);
+    TransactionInternals internals = TransactionInternals.of(transaction);
+    try {
+      return format.maySkipMembers(encoded) && internals.mayHaveSeen(stored)
+          ? edited(stored, internals.getCovered(stored), encoded)
+          : encoded;
+    } catch (LargeValueException neverDecoded) {
+      return encoded;
+    }
+  }
+
+  /* The bytes to write in the place of those that were found. */
+  private byte[] edited(byte[] stored, byte @Nullable [] found, byte[] encoded) {
+    return found != null && format.maySkipMembers(encoded)
+        ? new SkippedMembers(format.comparison(), stored).keep(found, encoded.clone())
+        : encoded;
   }
 
   /** Writes a value if the key has none; returns the existing value, or null. */
@@ -159,16 +184,17 @@ public final class TransactionMap<K, V> {
     byte[] stored = format.key(key);
     boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
-      rewrite(stored, format.value(value));
+      rewrite(stored, edited(stored, transaction.get(stored), format.value(value)));
     }
     return isExpected;
   }
 
   /** Writes an encoded value if the stored bytes meet a condition, and keeps the expiry. */
   boolean replaceIf(byte[] stored, Predicate<byte @Nullable []> condition, byte[] value) {
-    boolean holds = condition.test(transaction.get(stored));
+    byte[] found = transaction.get(stored);
+    boolean holds = condition.test(found);
     if (holds) {
-      rewrite(stored, value);
+      rewrite(stored, edited(stored, found, value));
     }
     return holds;
   }
@@ -286,7 +312,7 @@ public final class TransactionMap<K, V> {
       byte[] encoded = format.value(made);
       boolean isUnchanged =
           found != null && format.comparison().isUnchanged(stored, found, encoded);
-      write.accept(isUnchanged ? found : encoded);
+      write.accept(isUnchanged ? found : edited(stored, found, encoded));
     } else if (found != null) {
       guarded().delete(stored);
     }

@@ -43,6 +43,9 @@ public interface TransactionInternals {
   /** Reads a key of a range that the transaction depends on already. Takes no room in it. */
   byte @Nullable [] getCovered(byte[] key);
 
+  /** False only if the body has neither read nor listed the value of this key of a map. */
+  boolean mayHaveSeen(byte[] key);
+
   /** As {@link Transaction#expireAt}, for a key as in {@link #getCovered}. */
   long expireAtCovered(byte[] key);
 

@@ -35,6 +35,11 @@ record WrappedTransaction(Transaction tx) implements TransactionInternals {
   }
 
   @Override
+  public boolean mayHaveSeen(byte[] key) {
+    return true;
+  }
+
+  @Override
   public long expireAtCovered(byte[] key) {
     return tx.expireAt(key);
   }

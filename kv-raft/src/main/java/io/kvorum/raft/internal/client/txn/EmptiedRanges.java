@@ -4,13 +4,11 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.range.Ranges;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +23,7 @@ final class EmptiedRanges {
   static final int MIN_DELETES = 32;
 
   private final NavigableMap<byte[], ?> writes;
-
-  /** The end of each range by its start. No two of them touch. */
-  private final NavigableMap<byte[], byte[]> ends = new TreeMap<>(Arrays::compareUnsigned);
+  private final RangeSet empty = new RangeSet();
 
   /**
    * @param writes a live view of the run's writes
@@ -58,11 +54,11 @@ final class EmptiedRanges {
   private Map.@Nullable Entry<byte[], byte[]> nearest(KeyRange range, boolean reverse) {
     if (reverse) {
       byte[] end = range.end();
-      return end == null ? ends.lastEntry() : ends.lowerEntry(end);
+      return end == null ? empty.ends.lastEntry() : empty.ends.lowerEntry(end);
     }
-    byte[] start = startOf(range);
-    Map.Entry<byte[], byte[]> around = around(start);
-    return around == null ? ends.higherEntry(start) : around;
+    byte[] start = RangeSet.startOf(range);
+    Map.Entry<byte[], byte[]> around = empty.around(start);
+    return around == null ? empty.ends.higherEntry(start) : around;
   }
 
   /** Notes the gaps between the entries that a scan has found. */
@@ -79,33 +75,19 @@ final class EmptiedRanges {
 
   /** The run has put a value at this key. */
   void filled(byte[] key) {
-    Map.Entry<byte[], byte[]> around = around(key);
+    Map.Entry<byte[], byte[]> around = empty.around(key);
     if (around != null) {
-      ends.remove(around.getKey());
+      empty.ends.remove(around.getKey());
       add(KeyRange.of(around.getKey(), key));
       add(KeyRange.of(Ranges.behind(key, false), around.getValue()));
     }
   }
 
-  private Map.@Nullable Entry<byte[], byte[]> around(byte[] key) {
-    Map.Entry<byte[], byte[]> below = ends.floorEntry(key);
-    return below != null && Arrays.compareUnsigned(key, below.getValue()) < 0 ? below : null;
-  }
-
   private void add(KeyRange gap) {
-    if (gap.isEmpty() || !hasManyDeletes(gap)) {
-      return;
+    if (!gap.isEmpty() && hasManyDeletes(gap)) {
+      byte[] end = Objects.requireNonNullElse(gap.end(), Ranges.behind(writes.lastKey(), false));
+      empty.add(RangeSet.startOf(gap), end);
     }
-    byte[] start = startOf(gap);
-    byte[] end = Objects.requireNonNullElse(gap.end(), Ranges.behind(writes.lastKey(), false));
-    for (Map.Entry<byte[], byte[]> other = ends.floorEntry(end);
-        other != null && Arrays.compareUnsigned(other.getValue(), start) >= 0;
-        other = ends.floorEntry(end)) {
-      ends.remove(other.getKey());
-      start = Arrays.compareUnsigned(other.getKey(), start) < 0 ? other.getKey() : start;
-      end = Arrays.compareUnsigned(other.getValue(), end) > 0 ? other.getValue() : end;
-    }
-    ends.put(start, end);
   }
 
   private boolean hasManyDeletes(KeyRange gap) {
@@ -115,9 +97,5 @@ final class EmptiedRanges {
       deletes.next();
     }
     return count == MIN_DELETES;
-  }
-
-  private static byte[] startOf(KeyRange range) {
-    return Objects.requireNonNullElse(range.start(), new byte[0]);
   }
 }

@@ -178,6 +178,10 @@ public final class OpenTransaction extends TransactionAttempt {
     return snapshot;
   }
 
+  boolean hasRead(byte[] key) {
+    return readKeys.contains(key) || storeKeys.contains(key);
+  }
+
   boolean hasWritten(byte[] key) {
     return writes.containsKey(key) || deferred.containsKey(key);
   }

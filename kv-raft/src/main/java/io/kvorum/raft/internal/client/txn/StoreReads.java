@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
@@ -188,6 +190,9 @@ public final class StoreReads {
             ReadKind.of(options) == ReadKind.DEFAULT ? optionsFor(range) : options,
             followsWrites ? firstWritten(range, reverse) : null);
     scans.add(scan.progress);
+    if (isInBodysThread()) { // no key of a map begins with FF
+      run.listed.add(RangeSet.startOf(range), requireNonNullElse(range.end(), new byte[] {-1}));
+    }
     return scan;
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.raft.internal.group.turns.TurnWrites;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,6 +38,10 @@ public abstract sealed class TransactionAttempt
   }
 
   final ThreadConfinement thread;
+
+  /** The keys whose values the body has listed, through the transaction or the store. */
+  final RangeSet listed = new RangeSet();
+
   private final List<Consumer<Commit>> listeners = new ArrayList<>();
   private @Nullable StoreReads storeReads;
   private @Nullable Streams streams;
@@ -88,12 +93,27 @@ public abstract sealed class TransactionAttempt
 
   @Override
   public final List<KeyValue> reverseScan(KeyRange range, int limit) {
-    return scan(range, limit, true);
+    return listed(scan(range, limit, true), true);
   }
 
   @Override
   public final List<KeyValue> scan(KeyRange range, int limit) {
-    return scan(range, limit, false);
+    return listed(scan(range, limit, false), false);
+  }
+
+  private List<KeyValue> listed(List<KeyValue> found, boolean reverse) {
+    if (!found.isEmpty()) {
+      byte[] first = found.get(0).key();
+      byte[] last = found.get(found.size() - 1).key();
+      listed.add((reverse ? last : first).clone(), Ranges.behind(reverse ? first : last, false));
+    }
+    return found;
+  }
+
+  @Override
+  public final boolean mayHaveSeen(byte[] key) {
+    thread.check();
+    return listed.around(key) != null || partFor(key).hasRead(key);
   }
 
   abstract List<KeyValue> scan(KeyRange range, int limit, boolean reverse);
