@@ -45,7 +45,8 @@ public interface FeedHandler<K, V> {
   /**
    * Replaces all content with these entries, and stores the position. This is called at position 0,
    * for a {@link KvMap#clear}, and when the commits after the position are gone, because of the
-   * store's retention or a restore. If the replacement is not atomic, store position 0 first.
+   * store's retention, a restore, or a return to snapshots of its disks. If the replacement is not
+   * atomic, store position 0 first.
    *
    * @param entries one snapshot in key order, without removals; valid during this call only.
    *     Consume it within the retention, or another reload follows
@@ -56,9 +57,12 @@ public interface FeedHandler<K, V> {
    * Applies one commit, and stores the position. In a sharded store, a transaction arrives as one
    * commit for each group, and a {@code clear} may arrive as removals.
    *
+   * <p>Entries that have expired since the last position arrive as removals, alone or with the next
+   * commit. If tens of thousands have expired, some arrive beforehand with the last position again.
+   *
    * @param changes one for each key. While only other keys change, an empty list arrives every ten
    *     seconds, which keeps the position within the retention
-   * @param position the commit timestamp
+   * @param position the commit timestamp, or a timestamp up to which nothing else has changed
    */
   void apply(List<MapChange<K, V>> changes, long position) throws Exception;
 }

@@ -39,7 +39,7 @@ public final class MapChange<K, V> {
     return written == null ? null : written.getValue();
   }
 
-  /** Returns whether the key was removed. It may have been absent before. */
+  /** Returns whether the key was removed or has expired. It may have been absent before. */
   public boolean isRemoval() {
     return written == null;
   }
@@ -57,12 +57,17 @@ public final class MapChange<K, V> {
     }
   }
 
-  /**
-   * Returns the time at which the value expires, if it does. An expiry is not a commit, so no
-   * removal follows.
-   */
+  /** Returns the time at which the value expires, if it does. A removal follows then. */
   public Optional<Instant> expiry() {
     return MapFormat.expiry(expireAt);
+  }
+
+  byte[] storedKey() {
+    return key;
+  }
+
+  long expireAt() {
+    return expireAt;
   }
 
   @Override

@@ -1,15 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.listing.UnsplitItems;
 import io.kvorum.api.internal.range.CallCursor;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Spliterator;
 import java.util.stream.StreamSupport;
+
+/*
+ * Implementation notes. An expiry is no commit, so no watch tells it. The handler has the map as of
+ * its position, so a scan at that timestamp finds the expiries to come, and the events keep them
+ * current. Each is delivered no later than the first position at or above it.
+ */
 
 /**
  * See {@link KvMap#feed}. Each attempt is one watch from the handler's position. The handler runs
@@ -17,8 +27,12 @@ import java.util.stream.StreamSupport;
  */
 final class MapFeed<K, V> implements RetryLoop.Attempt {
 
-  private static final Duration PROGRESS = Duration.ofSeconds(10);
+  private static final Duration PROGRESS = Duration.ofSeconds(1);
   private static final Duration IDLE = Duration.ofSeconds(5);
+  private static final long EXPIRY_BYTES = 16 << 20;
+
+  /** A handler hears of mere progress only after this many timestamps. */
+  private static final long QUIET_SPAN = 10_000L << LOGICAL_BITS;
 
   private final ReplicatedKv kv;
   private final MapFormat<K, V> format;
@@ -26,6 +40,11 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
 
   /** Commits are missing, or a reload has begun and not finished. */
   private boolean mustReload;
+
+  /** The handler's position, at which {@link #expiries} are those of the map; else -1. */
+  private long position = -1;
+
+  private Expiries expiries = new Expiries(EXPIRY_BYTES);
 
   MapFeed(ReplicatedKv kv, MapFormat<K, V> format, FeedHandler<K, V> handler) {
     this.kv = kv;
@@ -35,11 +54,15 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
 
   @Override
   public void run(RetryLoop loop) throws Exception {
-    long position = handler.position();
-    boolean isAtReload = position == 0 || mustReload;
+    long stored = handler.position();
+    long newest = newest();
+    // A position ahead of the store is of commits that the store has lost.
+    boolean isAtReload =
+        stored == 0 || mustReload || (stored > newest && stored > kv.readTimestamp());
     if (isAtReload) {
-      position = kv.readTimestamp(format.range(), ReadOptions.linearizable());
-      reload(position);
+      reload(newest);
+    } else if (stored != position) {
+      findExpiries(stored, new Expiries(EXPIRY_BYTES));
     }
     try (FeedInbox inbox = new FeedInbox()) {
       kv.watch(format.range(), position, PROGRESS).subscribe(inbox);
@@ -54,64 +77,116 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
               ? known
               : new KvException("the watch failed", error);
         } else if (signal instanceof CommitEvent event) {
-          if (position == 0) { // the store was new, and a watch from 0 does not report a gap
-            reload(event.commitTs());
-          } else {
-            deliver(event);
-          }
-          position = event.commitTs();
-          isAtReload = false;
+          deliver(event);
           inbox.handled(event);
         } else { // a watch is silent in an outage, too
-          isAtReload = false;
-          long unused = kv.readTimestamp(format.range(), ReadOptions.linearizable());
+          long unused = newest();
         }
+        isAtReload = false;
         loop.succeeded();
       }
     }
   }
 
+  private long newest() {
+    return kv.readTimestamp(format.range(), ReadOptions.linearizable());
+  }
+
   private void deliver(CommitEvent event) throws Exception {
-    List<MapChange<K, V>> changes = new ArrayList<>();
+    long now = event.commitTs();
+    if (event.changes().stream().anyMatch(Change.DeletePrefix.class::isInstance)) {
+      reload(now); // a deleted prefix does not name its keys, which may be millions
+      return;
+    }
+    while (!expiries.reaches(now)) {
+      apply(expiredBy(now), position);
+      findExpiries(position, expiries.rest());
+    }
+    Map<ByteBuffer, MapChange<K, V>> changes = expiredBy(now);
     for (Change change : event.changes()) {
-      if (change instanceof Change.Put put) {
-        changes.add(MapChange.write(format, new KeyValue(put.key(), put.value()), put.expireAt()));
-      } else if (change instanceof Change.PutLarge put) {
-        changes.add(
-            MapChange.write(format, KeyValue.large(put.key(), put.length()), put.expireAt()));
-      } else if (change instanceof Change.Delete delete) {
-        MapChange<K, V> removal = MapChange.removal(format, delete.key());
-        // A clear over several groups also deletes the bare prefix, which few codecs can decode.
-        if (!Arrays.equals(delete.key(), format.prefix()) || removal.isReadable()) {
-          changes.add(removal);
-        }
-      } else { // a deleted prefix does not name its keys, which may be millions
-        reload(event.commitTs());
-        return;
+      MapChange<K, V> own = changeOf(change);
+      // A clear over several groups also deletes the bare prefix, which few codecs can decode.
+      if (!own.isRemoval()
+          || !Arrays.equals(own.storedKey(), format.prefix())
+          || own.isReadable()) {
+        changes.put(ByteBuffer.wrap(own.storedKey()), own);
       }
     }
-    handler.apply(changes, event.commitTs());
+    if (!changes.isEmpty() || !event.changes().isEmpty() || now - position >= QUIET_SPAN) {
+      apply(changes, now);
+    }
+  }
+
+  private Map<ByteBuffer, MapChange<K, V>> expiredBy(long timestamp) {
+    Map<ByteBuffer, MapChange<K, V>> removals = new LinkedHashMap<>();
+    expiries
+        .due(timestamp)
+        .forEach(key -> removals.put(ByteBuffer.wrap(key), MapChange.removal(format, key)));
+    return removals;
+  }
+
+  private MapChange<K, V> changeOf(Change change) {
+    if (change instanceof Change.Put put) {
+      return MapChange.write(format, new KeyValue(put.key(), put.value()), put.expireAt());
+    } else if (change instanceof Change.PutLarge put) {
+      return MapChange.write(format, KeyValue.large(put.key(), put.length()), put.expireAt());
+    }
+    return MapChange.removal(format, ((Change.Delete) change).key());
+  }
+
+  private void apply(Map<ByteBuffer, MapChange<K, V>> changes, long timestamp) throws Exception {
+    if (!changes.isEmpty() || timestamp > position) {
+      handler.apply(new ArrayList<>(changes.values()), timestamp);
+      changes.values().forEach(change -> expiries.set(change.storedKey(), change.expireAt()));
+      position = timestamp;
+    }
+  }
+
+  private void findExpiries(long timestamp, Expiries empty) {
+    position = -1;
+    expiries = empty;
+    try (MvccCursor cursor = open(timestamp)) {
+      while (advance(cursor)) {}
+    } catch (ReadTimestampCompactedException e) {
+      mustReload = true;
+      throw e;
+    }
+    position = timestamp;
   }
 
   private void reload(long timestamp) throws Exception {
     mustReload = true;
-    try (MvccCursor cursor =
-        CallCursor.of(kv.openCursor(format.range(), ReadOptions.at(timestamp)))) {
+    expiries = new Expiries(EXPIRY_BYTES);
+    try (MvccCursor cursor = open(timestamp)) {
       Spliterator<MapChange<K, V>> entries =
           new UnsplitItems<>(
               () ->
-                  advance(cursor)
+                  advanceReload(cursor)
                       ? MapChange.write(format, cursor.entry(), cursor.expireAt())
                       : null,
               Spliterator.ORDERED);
       handler.reload(StreamSupport.stream(entries, false), timestamp);
     }
+    position = timestamp;
     mustReload = false;
   }
 
-  private static boolean advance(MvccCursor cursor) {
+  private MvccCursor open(long timestamp) {
+    return CallCursor.of(kv.openCursor(format.range(), ReadOptions.at(timestamp)));
+  }
+
+  /* Notes the expiry of the entry that it moves to. */
+  private boolean advance(MvccCursor cursor) {
+    boolean hasNext = cursor.next();
+    if (hasNext && cursor.expireAt() > 0) {
+      expiries.set(cursor.key(), cursor.expireAt());
+    }
+    return hasNext;
+  }
+
+  private boolean advanceReload(MvccCursor cursor) {
     try {
-      return cursor.next();
+      return advance(cursor);
     } catch (ReadTimestampCompactedException e) {
       throw outlasted(e);
     }

@@ -94,6 +94,30 @@ final class UndoFromBackupsTest {
   }
 
   @Test
+  void anAnnouncementWhoseLeaseHasEndedIsNeitherExportedNorBroughtBack() throws Exception {
+    String moment;
+    try (KvNode node = builder().start()) {
+      var live = node.kv().map("m/", Codec.utf8(), Codec.utf8());
+      try (Lease lease = Lease.open(node.kv(), PATIENCE)) {
+        lease.register(live, "stopped", "host-b");
+        live.put("plain", "EUR");
+        moment = "--timestamp=" + node.kv().readTimestamp();
+      }
+      live.remove("plain");
+    }
+    try (KvNode node = builder().start()) {
+      Path file = folder.resolve("past.jsonl");
+      Run export = Run.of("export", "--at=" + address, "--prefix=m/", moment, file.toString());
+      Run undo = Run.of("undo", "--at=" + address, "--prefix=m/", moment, "--yes");
+
+      assertThat(file).as(export.err()).content(UTF_8).contains("EUR").doesNotContain("host-b");
+      assertThat(undo.out()).as(undo.err()).contains("left out    m/stopped");
+      assertThat(node.kv().map("m/", Codec.utf8(), Codec.utf8()).keys().stream())
+          .containsExactly("plain");
+    }
+  }
+
+  @Test
   void aPrefixOverGroupsComesBackOverTls() throws Exception {
     Path certificate = folder.resolve("cert.pem");
     Path key = folder.resolve("key.pem");

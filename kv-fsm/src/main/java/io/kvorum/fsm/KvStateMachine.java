@@ -25,6 +25,7 @@ import io.kvorum.fsm.checkpoint.LogTail;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.Proposable;
 import io.kvorum.fsm.interpret.ReservationBypass;
+import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -552,6 +553,11 @@ public final class KvStateMachine extends BaseStateMachine {
     @Override
     public void routesChanged() {
       listener.routesChanged();
+    }
+
+    @Override
+    public void spanned(List<Span> spans) {
+      listener.spanned(spans);
     }
 
     @Override

@@ -4,7 +4,9 @@ package io.kvorum.fsm;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.interpret.ExpiredLease;
+import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
+import java.util.List;
 
 /**
  * The events that a state machine reports to its replica. No method may block; an exception from
@@ -51,6 +53,12 @@ public interface ReplicaListener {
 
   /** An entry has replaced the catalog of routes; the new catalog can be read in the store. */
   default void routesChanged() {}
+
+  /**
+   * Entries with these spans are about to be written to the store. May wait for the disk; an
+   * exception stops the state machine.
+   */
+  default void spanned(List<Span> spans) {}
 
   /** An entry has ended a lease that was not renewed. Also called when the log is replayed. */
   default void leaseExpired(ExpiredLease lease) {}

@@ -9,6 +9,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
+import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
@@ -66,6 +67,9 @@ public final class ApplyLoop {
     /** An entry has ended a lease that was not renewed. */
     default void leaseExpired(ExpiredLease lease) {}
 
+    /** A batch with these spans is about to be written. May wait for the disk. */
+    default void spanned(List<Span> spans) {}
+
     /** The loop has ended for good; called once, after the futures completed. */
     void failed(Throwable first);
   }
@@ -86,6 +90,8 @@ public final class ApplyLoop {
   private final ReentrantLock applying = new ReentrantLock();
   private final RecentChecksums checksums = new RecentChecksums();
 
+  private long begunTerm; // guarded by applying; the last one that has had a command
+
   private final AtomicBoolean isRequested = new AtomicBoolean(); // of the worker
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
@@ -101,6 +107,7 @@ public final class ApplyLoop {
     this.store = store;
     this.coming = new ComingKeys(store.prefetching());
     this.observer = observer;
+    this.begunTerm = store.appliedPosition().term();
     this.committed = committed;
     this.name = name;
     this.queue = new ApplyQueue(limits, this::expected, GATHER_NANOS);
@@ -283,6 +290,9 @@ public final class ApplyLoop {
           Command command = commands.get(replies.size());
           checkNext(last, item.position());
           last = item.position();
+          if (command != null && last.term() > begunTerm && batch.beginsTerm(command)) {
+            begunTerm = last.term();
+          }
           List<Outcome> outcomes = batch.carryOut(last, item.logData(), command);
           replies.add(new Reply(last, false, outcomes));
           if (command != null) {
@@ -290,6 +300,7 @@ public final class ApplyLoop {
           }
           checksums.add(last.index(), batch.checksum());
         } while (replies.size() < fresh.size() && !batch.isFull());
+        observer.spanned(batch.spans());
         batch.commit();
         if (batch.hasChangedRoutes()) {
           observer.routesChanged();

@@ -8,6 +8,7 @@ import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -79,6 +80,15 @@ final class EntryBatch implements AutoCloseable {
 
   boolean hasChangedRoutes() {
     return interpreter.hasChangedRoutes();
+  }
+
+  /** See {@link Interpreter#beginsTerm}. */
+  boolean beginsTerm(Command command) {
+    return interpreter.beginsTerm(command);
+  }
+
+  List<Span> spans() {
+    return interpreter.spans();
   }
 
   List<ExpiredLease> expiredLeases() {

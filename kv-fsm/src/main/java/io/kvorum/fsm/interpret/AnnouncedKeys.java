@@ -6,6 +6,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import java.util.Arrays;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,23 +19,31 @@ public final class AnnouncedKeys implements AutoCloseable {
   public static final long WITH_LEASE = -2;
 
   private final @Nullable RecordCursor records;
+  private final LongPredicate wasLeased;
   private @Nullable Attachment next;
   private boolean hasEnded;
 
-  /**
-   * Sees the announced keys as they are now. Create this object right after the cursor that it
-   * serves.
-   */
+  /** For a cursor at the newest state of a store that does not change. */
   public AnnouncedKeys(StoreReader store, KeyRange range) {
+    this(store, range, commitTs -> false);
+  }
+
+  /**
+   * Create this object right after the cursor that it serves.
+   *
+   * @param wasLeased whether a commit has announced a version whose record is gone by now
+   */
+  public AnnouncedKeys(StoreReader store, KeyRange range, LongPredicate wasLeased) {
+    this.wasLeased = wasLeased;
     records = range.isEmpty() ? null : store.openRecords(Attachment.records(range));
   }
 
   /** The expiry of the cursor's entry, or {@link #WITH_LEASE}. */
   public long expireAt(MvccCursor cursor) {
     Attachment attached = of(cursor.key());
-    return attached != null && attached.permits() == 0 && attached.commitTs() >= cursor.commitTs()
-        ? WITH_LEASE
-        : cursor.expireAt();
+    boolean isAttached =
+        attached != null && attached.permits() == 0 && attached.commitTs() >= cursor.commitTs();
+    return isAttached || wasLeased.test(cursor.commitTs()) ? WITH_LEASE : cursor.expireAt();
   }
 
   private @Nullable Attachment of(byte[] key) {

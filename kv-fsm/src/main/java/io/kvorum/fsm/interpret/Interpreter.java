@@ -41,6 +41,7 @@ public final class Interpreter {
   private final LargeSweep sweep;
   private final HandOvers handOvers;
   private final Leases leases;
+  private final List<Span> spans = new ArrayList<>();
   private boolean hasChangedRoutes;
   private int prefixDeletes;
 
@@ -58,7 +59,7 @@ public final class Interpreter {
     this.sessions = new Sessions(batch, totals, due);
     this.handOvers = new HandOvers(batch, totals, locks, transactions);
     this.uploads = new Uploads(batch, totals, due, validation, handOvers, commits, shared);
-    this.leases = new Leases(batch, totals, due, commits, validation, handOvers);
+    this.leases = new Leases(batch, totals, due, commits, validation, handOvers, spans::add);
     this.updates = new Updates(batch);
     this.sweep = new LargeSweep(batch, shared);
   }
@@ -118,6 +119,28 @@ public final class Interpreter {
   /** The leases that have expired with keys in this batch. */
   public List<ExpiredLease> expiredLeases() {
     return leases.expired();
+  }
+
+  /**
+   * Notes the timestamps that the next command leaps over, as the first of its term.
+   *
+   * @return false if the command walks towards the present, so that the next one leaps the rest
+   */
+  public boolean beginsTerm(Command command) {
+    long to = command.clockHint();
+    for (Request request : command.requests()) {
+      to = request instanceof Request.Clock clock ? Math.max(to, clock.atLeast()) : to;
+    }
+    long from = Math.max(batch.lastCommitTs(), totals.ceiling().ts());
+    if (batch.lastCommitTs() > 0 && from < to) {
+      spans.add(new Span(Span.Kind.SKIPPED, from, to));
+    }
+    return to == command.clockHint() || command.followsTo().isPresent();
+  }
+
+  /** The spans of this batch. */
+  public List<Span> spans() {
+    return spans;
   }
 
   private boolean isWithin(Request request, long hint, long upTo) {

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,16 +25,19 @@ final class LeaseCommit {
 
   private final RaftBatch batch;
   private final Validation validation;
+  private final Consumer<Span> spans;
   private final long now;
   private final Map<ByteBuffer, Mutation> writes = new LinkedHashMap<>();
   private final Map<UUID, LeaseRecord> leases = new LinkedHashMap<>();
 
   /**
+   * @param spans is told of each announcement that ends
    * @param now the timestamp of its writes
    */
-  LeaseCommit(RaftBatch batch, Validation validation, long now) {
+  LeaseCommit(RaftBatch batch, Validation validation, Consumer<Span> spans, long now) {
     this.batch = batch;
     this.validation = validation;
+    this.spans = spans;
     this.now = now;
   }
 
@@ -119,6 +123,9 @@ final class LeaseCommit {
     batch.deleteRecord(Attachment.recordKey(attachment.key()));
     batch.deleteRecord(RecordKeys.leaseEntry(attachment.lease(), attachment.entry()));
     leaseOf(attachment).keys--;
+    if (attachment.permits() == 0) {
+      spans.accept(new Span(Span.Kind.LEASED, attachment.commitTs(), now));
+    }
   }
 
   /** Whether the key still has the version that is attached. */

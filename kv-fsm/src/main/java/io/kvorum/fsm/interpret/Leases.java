@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Opens, renews and ends leases, and carries out their steps. The package specifies how. */
@@ -44,6 +45,7 @@ final class Leases {
   private final CommitRecords commits;
   private final Validation validation;
   private final HandOvers handOvers;
+  private final Consumer<Span> spans;
   private final List<byte[]> dueRecords = new ArrayList<>();
   private final List<ExpiredLease> expired = new ArrayList<>();
 
@@ -53,13 +55,15 @@ final class Leases {
       DueRecords due,
       CommitRecords commits,
       Validation validation,
-      HandOvers handOvers) {
+      HandOvers handOvers,
+      Consumer<Span> spans) {
     this.batch = batch;
     this.totals = totals;
     this.due = due;
     this.commits = commits;
     this.validation = validation;
     this.handOvers = handOvers;
+    this.spans = spans;
   }
 
   private LockGrants grants(LeaseCommit commit) {
@@ -70,7 +74,7 @@ final class Leases {
 
   Outcome carryOut(LeaseBatch request, long term, long now) {
     check(request);
-    LeaseCommit commit = new LeaseCommit(batch, validation, now);
+    LeaseCommit commit = new LeaseCommit(batch, validation, spans, now);
     LeaseRecord lease = commit.find(request.lease());
     long known = lease == null ? 0 : lease.sequence; // lower than the owner's after a restore
     if (request.acknowledged() > known || (lease != null && lease.hasEnded())) {
@@ -255,7 +259,7 @@ final class Leases {
       return;
     }
     long now = Math.max(batch.lastCommitTs() + 1, hint);
-    LeaseCommit commit = new LeaseCommit(batch, validation, now);
+    LeaseCommit commit = new LeaseCommit(batch, validation, spans, now);
     List<LeaseRecord> over = new ArrayList<>();
     for (byte[] record : dueRecords) {
       LeaseRecord lease =
@@ -285,7 +289,7 @@ final class Leases {
     if (millis <= SHORT_LEAP_MILLIS || totals.leases() == 0) {
       return;
     }
-    LeaseCommit commit = new LeaseCommit(batch, validation, from);
+    LeaseCommit commit = new LeaseCommit(batch, validation, spans, from);
     for (KeyValue record : batch.scanRecords(RecordKeys.all(RecordKeys.LEASE), totals.leases())) {
       LeaseRecord lease =
           commit.open(RecordKeys.leaseOf(record.key()), LeaseState.decode(record.value()));
@@ -336,7 +340,7 @@ final class Leases {
     if (changed.isEmpty() || totals.leases() == 0) {
       return;
     }
-    LeaseCommit commit = new LeaseCommit(batch, validation, batch.lastCommitTs());
+    LeaseCommit commit = new LeaseCommit(batch, validation, spans, batch.lastCommitTs());
     for (KeyRange keys : changed) {
       for (Attachment attachment : commit.attachments(keys, Integer.MAX_VALUE)) {
         if (!commit.isCurrent(attachment)) {
@@ -373,7 +377,7 @@ final class Leases {
     if (totals.leases() == 0) {
       return;
     }
-    LeaseCommit commit = new LeaseCommit(batch, validation, now);
+    LeaseCommit commit = new LeaseCommit(batch, validation, spans, now);
     for (KeyRange keys : hasLockKeys(range) ? List.of(range, LockKeys.ALL) : List.of(range)) {
       for (Attachment attachment : commit.attachments(keys, Integer.MAX_VALUE)) {
         byte[] value = commit.isCurrent(attachment) ? commit.get(attachment.key()) : null;

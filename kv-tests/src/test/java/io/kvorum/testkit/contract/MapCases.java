@@ -862,6 +862,28 @@ abstract class MapCases {
   }
 
   @Test
+  void aFeedReportsExpiriesAlsoThoseThatPassWhileItIsStopped() {
+    Duration life = Duration.ofSeconds(2);
+    Receiver receiver = new Receiver();
+    texts.put("a", "1", life);
+    try (BackgroundTask unused = receiver.start()) {
+      receiver.awaitCalls("reload [a=1 expires]");
+      texts.put("b", "1", life);
+      texts.put("b", "2");
+      texts.put("c", "1", life);
+      receiver.awaitCalls("b=1 expires", "b=2", "c=1 expires", "a removed", "c removed");
+      texts.put("a", "2", life);
+      texts.put("c", "2", life);
+      receiver.awaitCalls("a=2 expires", "c=2 expires");
+    }
+    await().atMost(PATIENCE).until(() -> texts.get("c") == null);
+    texts.put("c", "3");
+    try (BackgroundTask unused = receiver.start()) {
+      receiver.awaitCalls("a removed", "c=3");
+    }
+  }
+
+  @Test
   void tokensAndFeedsOutliveTheRetention() {
     texts.putAll(Map.of("a", "1", "b", "2", "c", "3"));
     String token = texts.keys().page(null, 1).next();

@@ -8,6 +8,7 @@ import io.kvorum.fsm.interpret.Lineage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongPredicate;
 
 /**
  * Refuses the timestamps that a restore or a recovery has left out. A caller with such a timestamp
@@ -19,19 +20,36 @@ public final class ForkCheck {
   private record Known(long upToTs, Lineage lineage) {}
 
   private final StoreReader store;
+  private final LongPredicate wasSkipped;
   private volatile Known known = new Known(0, new Lineage(List.of()));
 
   public ForkCheck(StoreReader store) {
+    this(store, ts -> false);
+  }
+
+  /**
+   * @param wasSkipped see {@link Timeline#wasSkipped}
+   */
+  public ForkCheck(StoreReader store, LongPredicate wasSkipped) {
     this.store = store;
+    this.wasSkipped = wasSkipped;
   }
 
   /**
    * As {@link #check(long)}, for the start of a watch: a timestamp from before the group was
-   * founded is refused too. A read at such a timestamp is not, because a group may join a sharded
-   * store late.
+   * founded is refused too, and so is one at which the group had stopped. A read at such a
+   * timestamp is not, because it may come from a clock or another group.
    */
   public void checkStart(long ts) {
     check(ts);
+    if (wasSkipped.test(ts)) {
+      throw new ReadTimestampCompactedException(
+          "cannot start a watch at timestamp "
+              + ts
+              + ": this group has never had that timestamp. Its disks may have gone back to an"
+              + " earlier state. Read the range again, and watch after that read's timestamp",
+          store.lastCommitTs());
+    }
     for (Lineage.History history : lineageAt(ts, store).histories()) {
       if (history.isFoundedAfter(ts)) {
         throw new ReadTimestampCompactedException(

@@ -98,7 +98,9 @@ final class ReadSide {
             new ForkCheck(ServedStore.of(state)),
             context.threads().readers(),
             context.settings().retention());
-    this.commits = new StoredCommits(state.store(), new ForkCheck(state.store()));
+    this.commits =
+        new StoredCommits(
+            state.store(), new ForkCheck(state.store(), state.events().timeline()::wasSkipped));
     this.watches =
         new Watches(context.id(), commits, state.applied(), scheduler, state.clock()::millis);
     this.blobSource = new BlobSource(context.blobs(), true, others, handle.links());
@@ -115,6 +117,7 @@ final class ReadSide {
     this.readCalls =
         new ReadCalls(
             commits,
+            state.events().timeline(),
             state.applied(),
             remoteTimestamps,
             new FeedCalls(

@@ -3,12 +3,15 @@ package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.ReplicaListener;
 import io.kvorum.fsm.interpret.ExpiredLease;
+import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.Timeline;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
@@ -16,6 +19,8 @@ import io.kvorum.raft.internal.node.service.Caller;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.LeaderSignal;
 import io.kvorum.raft.internal.runtime.Lifecycle;
+import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -32,6 +37,7 @@ public final class ReplicaEvents implements ReplicaListener {
   private final Lifecycle lifecycle;
   private final Runnable discardLog;
   private final Runnable noteHistory;
+  private final Timeline timeline;
   private final Observation observation;
   private final LeaderSignal news;
 
@@ -53,6 +59,7 @@ public final class ReplicaEvents implements ReplicaListener {
       Lifecycle lifecycle,
       Runnable discardLog,
       Runnable noteHistory,
+      Timeline timeline,
       Observation observation,
       LeaderSignal news) {
     this.store = store;
@@ -60,6 +67,7 @@ public final class ReplicaEvents implements ReplicaListener {
     this.lifecycle = lifecycle;
     this.discardLog = discardLog;
     this.noteHistory = noteHistory;
+    this.timeline = timeline;
     this.observation = observation;
     this.news = news;
   }
@@ -155,6 +163,19 @@ public final class ReplicaEvents implements ReplicaListener {
   @Override
   public void leaseExpired(ExpiredLease lease) {
     onExpiry.accept(lease);
+  }
+
+  Timeline timeline() {
+    return timeline;
+  }
+
+  @Override
+  public void spanned(List<Span> spans) {
+    try {
+      timeline.add(spans, store.minRetainedTs());
+    } catch (IOException e) {
+      throw new StoreFailedException("cannot write the replica's file TIMELINE: " + e, e);
+    }
   }
 
   @Override

@@ -5,10 +5,12 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.NamedHolders;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.group.clock.GroupClock;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.log.RaftLogTail;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.Timeline;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.node.resources.Closer;
@@ -71,6 +73,7 @@ public record ReplicaState(
             context.id(), settings.epochMillis(), context.scheduler()::nanos, settings.skipped());
     Observation observation =
         new Observation(context.id() + " in " + context.group().cluster(), context.scheduler());
+    Timeline timeline = new Timeline(context.directory().root(), LogTime.ofMillis(clock.millis()));
     ReplicaEvents events =
         new ReplicaEvents(
             store,
@@ -82,6 +85,7 @@ public record ReplicaState(
                 identity.noteHistory(store);
               }
             },
+            timeline,
             observation,
             context.scheduler().leaderSignal());
     KvStateMachine machine =

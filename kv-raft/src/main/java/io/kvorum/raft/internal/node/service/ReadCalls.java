@@ -22,6 +22,7 @@ import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
+import io.kvorum.raft.internal.group.read.Timeline;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitReader;
 import io.kvorum.raft.internal.group.watch.CommitSource;
@@ -66,6 +67,7 @@ public final class ReadCalls implements AutoCloseable {
   private final Function<Scope, TimestampSource> timestamps;
   private final Executor threads;
   private final OpenForCallers cursors;
+  private final Timeline timeline;
   private final FeedCalls feeds;
   private final Scheduler scheduler;
 
@@ -78,6 +80,7 @@ public final class ReadCalls implements AutoCloseable {
    */
   public ReadCalls(
       StoredCommits commits,
+      Timeline timeline,
       AppliedWaiters applied,
       Function<Scope, TimestampSource> timestamps,
       FeedCalls feeds,
@@ -89,6 +92,7 @@ public final class ReadCalls implements AutoCloseable {
     this.applied = applied;
     this.scheduler = scheduler;
     this.commits = commits;
+    this.timeline = timeline;
     this.timestamps = timestamps;
     this.threads = threads;
     this.cursors = new OpenForCallers(CURSORS, threads, scheduler);
@@ -372,7 +376,7 @@ public final class ReadCalls implements AutoCloseable {
     boolean isKept = false;
     try {
       boolean marks = read.getMarkLeased() && !read.getReverse();
-      pages.leased = marks ? new AnnouncedKeys(seen, range) : null;
+      pages.leased = marks ? new AnnouncedKeys(seen, range, timeline::wasLeased) : null;
       ResultProto.Builder page =
           pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
       if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {

@@ -10,28 +10,37 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
+import io.kvorum.raft.internal.group.read.Timeline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.RecentUse;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.memory.InMemoryMvccStore;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Large values rest while others are served, and must not take themselves for others. */
 class ReplicaEventsTest {
 
   private final Scheduler scheduler = new ManualClock().scheduler();
   private final RecentUse activity = new RecentUse(scheduler);
-  private final ReplicaEvents events =
-      new ReplicaEvents(
-          InMemoryMvccStore.create(StoreOptions.defaults()),
-          new AppliedWaiters(LogPosition.NONE, 0),
-          new Lifecycle("n1", activity),
-          () -> {},
-          () -> {},
-          new Observation("n1", scheduler),
-          scheduler.leaderSignal());
+  private final ReplicaEvents events;
+
+  ReplicaEventsTest(@TempDir Path directory) throws IOException {
+    events =
+        new ReplicaEvents(
+            InMemoryMvccStore.create(StoreOptions.defaults()),
+            new AppliedWaiters(LogPosition.NONE, 0),
+            new Lifecycle("n1", activity),
+            () -> {},
+            () -> {},
+            new Timeline(directory, 0),
+            new Observation("n1", scheduler),
+            scheduler.leaderSignal());
+  }
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.read;
+
+import io.kvorum.fsm.interpret.Span;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/*
+ * Implementation notes. A state record would travel with checkpoints. But replicas of all releases
+ * must hold the same bytes, so it would need a feature level, and that would end rollbacks.
+ */
+
+/**
+ * The {@link Span spans} of the entries that this replica has applied itself, from the watermark
+ * on. Any thread reads; the thread that applies writes.
+ *
+ * <pre>
+ *   TIMELINE := (u8 kind, from 1   u64 from   u64 to)*      a cut or unknown record is ignored
+ * </pre>
+ */
+public final class Timeline {
+
+  /** About 10 MiB. Beyond it, the spans that have ended first are dropped. */
+  static final int MAX_SPANS = 65_536;
+
+  private static final int SPAN_BYTES = 1 + 2 * Long.BYTES;
+  private static final List<Span.Kind> KINDS = List.of(Span.Kind.values());
+
+  private final Path file;
+  private final long startedTs;
+
+  // The end of each span by its start.
+  private final NavigableMap<Long, Long> skipped = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Long, Long> leased = new ConcurrentSkipListMap<>();
+
+  /** The records to append before the file is written anew. Its end may be cut, so 0 at first. */
+  private int room;
+
+  /**
+   * @param startedTs the time at which this replica starts
+   */
+  public Timeline(Path directory, long startedTs) throws IOException {
+    this.file = directory.resolve("TIMELINE");
+    this.startedTs = startedTs;
+    ByteBuffer bytes = ByteBuffer.wrap(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
+    while (bytes.remaining() >= SPAN_BYTES) {
+      int kind = bytes.get() - 1;
+      long from = bytes.getLong();
+      long to = bytes.getLong();
+      if (kind >= 0 && kind < KINDS.size()) {
+        endsOf(KINDS.get(kind)).merge(from, to, Math::max);
+      }
+    }
+  }
+
+  private NavigableMap<Long, Long> endsOf(Span.Kind kind) {
+    return kind == Span.Kind.SKIPPED ? skipped : leased;
+  }
+
+  /** Whether the group had stopped at this timestamp, so that it has never handed it out. */
+  public boolean wasSkipped(long ts) {
+    Map.Entry<Long, Long> span = skipped.lowerEntry(ts);
+    return span != null && ts < span.getValue() - 1; // one less than a commit means "before it"
+  }
+
+  /** Whether the versions of this commit had a lease, and one of them has lost it. */
+  public boolean wasLeased(long commitTs) {
+    return leased.containsKey(commitTs);
+  }
+
+  /** Durable on return. To be called before the store gets the entries of these spans. */
+  public void add(List<Span> spans, long watermark) throws IOException {
+    List<Span> added =
+        spans.stream().map(this::untilStart).filter(span -> span.from() <= span.to()).toList();
+    if (added.isEmpty()) {
+      return;
+    }
+    added.forEach(span -> endsOf(span.kind()).merge(span.from(), span.to(), Math::max));
+    room -= added.size();
+    if (room >= 0) {
+      Files.write(file, encode(added), StandardOpenOption.APPEND);
+      DurableFiles.sync(file);
+    } else {
+      List<Span> kept = trim(watermark);
+      DurableFiles.replace(file, encode(kept));
+      room = Math.max(kept.size(), 256);
+    }
+  }
+
+  /*
+   * Disks go back only while their replicas are stopped. A later timestamp that the log leaps over
+   * may be one of another group.
+   */
+  private Span untilStart(Span span) {
+    return span.kind() == Span.Kind.SKIPPED
+        ? new Span(span.kind(), span.from(), Math.min(span.to(), startedTs))
+        : span;
+  }
+
+  private List<Span> trim(long watermark) {
+    List<Span> all = new ArrayList<>();
+    KINDS.forEach(kind -> endsOf(kind).forEach((from, to) -> all.add(new Span(kind, from, to))));
+    all.sort(Comparator.comparingLong(Span::to).reversed());
+    List<Span> kept = all.stream().filter(span -> span.to() > watermark).limit(MAX_SPANS).toList();
+    all.subList(kept.size(), all.size()).forEach(span -> endsOf(span.kind()).remove(span.from()));
+    return kept;
+  }
+
+  private static byte[] encode(List<Span> spans) {
+    ByteBuffer bytes = ByteBuffer.allocate(spans.size() * SPAN_BYTES);
+    for (Span span : spans) {
+      bytes.put((byte) (KINDS.indexOf(span.kind()) + 1)).putLong(span.from()).putLong(span.to());
+    }
+    return bytes.array();
+  }
+}
