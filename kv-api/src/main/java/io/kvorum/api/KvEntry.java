@@ -21,9 +21,9 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   private final KeyValue stored;
   private final Supplier<V> decoder;
 
-  // guarded by this
-  private @Nullable K key;
-  private @Nullable V value;
+  // Written under this, once. A codec may park, so it runs outside.
+  private volatile @Nullable K key;
+  private volatile @Nullable V value;
 
   KvEntry(MapFormat<K, V> format, KeyValue stored) {
     this(format, stored, () -> format.toValue(stored.key(), stored.value().clone()));
@@ -46,9 +46,12 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
    * @throws CodecException if it cannot be decoded
    */
   @Override
-  public synchronized K getKey() {
+  public K getKey() {
     if (key == null) {
-      key = format.toKey(stored.key());
+      K decoded = format.toKey(stored.key());
+      synchronized (this) {
+        key = key == null ? decoded : key;
+      }
     }
     return key;
   }
@@ -60,9 +63,12 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
    * @throws LargeValueException if it is a large value
    */
   @Override
-  public synchronized V getValue() {
+  public V getValue() {
     if (value == null) {
-      value = decoder.get();
+      V decoded = decoder.get();
+      synchronized (this) {
+        value = value == null ? decoded : value;
+      }
     }
     return value;
   }

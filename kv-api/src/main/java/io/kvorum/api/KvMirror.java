@@ -230,8 +230,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * Waits until the mirror shows a commit.
    *
    * @param commitTs the {@link Commit#timestamp} of the commit
-   * @throws UnavailableException if the mirror does not show the commit in time, or is closed
-   *     before it does
+   * @throws UnavailableException if the mirror does not show the commit in time, or if the mirror
+   *     or its store is closed before it does
    */
   public void await(long commitTs, Duration timeout) {
     StackReserve.check();
@@ -248,6 +248,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
         if (isClosed) {
           checkReadable();
           throw new UnavailableException("the mirror was closed before it had caught up", trouble);
+        } else if (StoreInternals.of(map.kv()).isClosedForGood()) {
+          checkReadable();
+          throw new UnavailableException("the node or client of the mirror is closed", trouble);
         } else if (left <= 0) {
           checkReadable();
           throw new UnavailableException(

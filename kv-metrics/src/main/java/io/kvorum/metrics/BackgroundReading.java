@@ -3,6 +3,7 @@ package io.kvorum.metrics;
 
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.StackReserve;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -25,8 +26,9 @@ final class BackgroundReading<T> {
   private final Callable<T> source;
   private final long freshNanos;
   private final boolean bridgesSlowReads;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this.
+  // Guarded by mutex.
   private @Nullable FutureTask<T> read;
   private @Nullable T previous;
   private long begunAt;
@@ -42,18 +44,20 @@ final class BackgroundReading<T> {
   }
 
   /** NaN if there is no result. */
-  synchronized double value(ToDoubleFunction<T> part) {
-    StackReserve.checkStep();
-    long now = System.nanoTime();
-    if (read == null || (read.isDone() && now - begunAt > freshNanos)) {
-      previous = read != null && bridgesSlowReads ? await(read, 0) : null;
-      FutureTask<T> next = new FutureTask<>(source);
-      Daemons.thread("kvorum-metrics", loader, next).start();
-      read = next;
-      begunAt = now;
+  double value(ToDoubleFunction<T> part) {
+    try (var held = mutex.hold()) {
+      StackReserve.checkStep();
+      long now = System.nanoTime();
+      if (read == null || (read.isDone() && now - begunAt > freshNanos)) {
+        previous = read != null && bridgesSlowReads ? await(read, 0) : null;
+        FutureTask<T> next = new FutureTask<>(source);
+        Daemons.thread("kvorum-metrics", loader, next).start();
+        read = next;
+        begunAt = now;
+      }
+      T result = await(read, begunAt + WAIT_NANOS - now);
+      return result == null ? Double.NaN : part.applyAsDouble(result);
     }
-    T result = await(read, begunAt + WAIT_NANOS - now);
-    return result == null ? Double.NaN : part.applyAsDouble(result);
   }
 
   private @Nullable T await(FutureTask<T> task, long nanos) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
@@ -13,9 +14,10 @@ import java.util.Set;
  */
 final class MemberGauges {
 
+  private final Mutex mutex = new Mutex();
   private final Readings readings;
   private final Meters meters;
-  // Guarded by this.
+  // Guarded by mutex.
   private final Map<String, Gauge> known = new HashMap<>();
 
   MemberGauges(Readings readings, Meters meters) {
@@ -23,20 +25,22 @@ final class MemberGauges {
     this.meters = meters;
   }
 
-  synchronized void register() {
-    Set<String> members = readings.newest().raft().behind().keySet();
-    if (members.equals(known.keySet())) {
-      return;
-    }
-    for (Map.Entry<String, Gauge> each : Map.copyOf(known).entrySet()) {
-      if (!members.contains(each.getKey())) {
-        meters.remove(each.getValue());
-        known.remove(each.getKey());
+  void register() {
+    try (var held = mutex.hold()) {
+      Set<String> members = readings.newest().raft().behind().keySet();
+      if (members.equals(known.keySet())) {
+        return;
       }
-    }
-    for (String member : members) {
-      if (!known.containsKey(member)) {
-        known.put(member, gauge(member));
+      for (Map.Entry<String, Gauge> each : Map.copyOf(known).entrySet()) {
+        if (!members.contains(each.getKey())) {
+          meters.remove(each.getValue());
+          known.remove(each.getKey());
+        }
+      }
+      for (String member : members) {
+        if (!known.containsKey(member)) {
+          known.put(member, gauge(member));
+        }
       }
     }
   }

@@ -5,6 +5,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -28,8 +29,9 @@ final class Readings {
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Measured replica;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this.
+  // Guarded by mutex.
   private NodeStatistics newest;
   private Map<String, Long> lostLeases;
   private Map<ReadCounts.Way, Long> reads = Map.of();
@@ -51,49 +53,62 @@ final class Readings {
   }
 
   /** The newest statistics; after the replica was closed, its last statistics. */
-  synchronized NodeStatistics newest() {
-    if (!closed && System.nanoTime() - readAt > FRESH_NANOS) {
-      try {
-        newest = replica.statistics();
-        lostLeases = replica.lostLeases();
-        countReads();
-        readAt = System.nanoTime();
-      } catch (KvException e) {
-        closed = true;
+  NodeStatistics newest() {
+    try (var held = mutex.hold()) {
+      if (!closed && System.nanoTime() - readAt > FRESH_NANOS) {
+        try {
+          newest = replica.statistics();
+          lostLeases = replica.lostLeases();
+          countReads();
+          readAt = System.nanoTime();
+        } catch (KvException e) {
+          closed = true;
+        }
       }
+      return newest;
     }
-    return newest;
   }
 
   /** The lost leases by reason, as recent as {@link #newest}. */
-  synchronized Map<String, Long> lostLeases() {
-    NodeStatistics unused = newest();
-    return lostLeases;
+  Map<String, Long> lostLeases() {
+    try (var held = mutex.hold()) {
+      NodeStatistics unused = newest();
+      return lostLeases;
+    }
   }
 
-  private synchronized void countReads() {
-    StoreInternals counts = StoreInternals.of(replica.kv());
-    reads = Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
-    delayedNanos = counts.delayedByHoldersNanos();
-    diskReads = counts.diskReads();
+  private void countReads() {
+    try (var held = mutex.hold()) {
+      StoreInternals counts = StoreInternals.of(replica.kv());
+      reads =
+          Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
+      delayedNanos = counts.delayedByHoldersNanos();
+      diskReads = counts.diskReads();
+    }
   }
 
   /** As recent as {@link #newest}. */
-  synchronized DiskReads diskReads() {
-    NodeStatistics unused = newest();
-    return diskReads;
+  DiskReads diskReads() {
+    try (var held = mutex.hold()) {
+      NodeStatistics unused = newest();
+      return diskReads;
+    }
   }
 
   /** The reads that were confirmed in one way, as recent as {@link #newest}. */
-  synchronized long reads(ReadCounts.Way way) {
-    NodeStatistics unused = newest();
-    return reads.getOrDefault(way, 0L);
+  long reads(ReadCounts.Way way) {
+    try (var held = mutex.hold()) {
+      NodeStatistics unused = newest();
+      return reads.getOrDefault(way, 0L);
+    }
   }
 
   /** For how long holders of read leases have delayed writes, as recent as {@link #newest}. */
-  synchronized double delayedSeconds() {
-    NodeStatistics unused = newest();
-    return delayedNanos / 1e9;
+  double delayedSeconds() {
+    try (var held = mutex.hold()) {
+      NodeStatistics unused = newest();
+      return delayedNanos / 1e9;
+    }
   }
 
   /** One number; NaN once the replica is closed. */
@@ -104,8 +119,10 @@ final class Readings {
     };
   }
 
-  private synchronized boolean isClosed() {
-    return closed;
+  private boolean isClosed() {
+    try (var held = mutex.hold()) {
+      return closed;
+    }
   }
 
   /** The age of the backup in seconds; NaN if the replica takes no backups. */

@@ -5,9 +5,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
@@ -18,12 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,8 +53,9 @@ final class Holds<C> {
   private final Lease lease;
   private final ThreadPool timer;
   private final ExecutorService calls; // these threads wait for the store
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this.
+  // Guarded by mutex.
   private final Map<String, Hold> holds = new HashMap<>();
   private boolean isClosed;
 
@@ -69,54 +69,73 @@ final class Holds<C> {
   }
 
   /** Creates a hold of the key; returns null if the key already has a hold. */
-  synchronized @Nullable Hold tryEnter(String key) {
-    refuseIfClosed();
-    if (holds.containsKey(key)) {
-      return null;
+  @Nullable Hold tryEnter(String key) {
+    try (var held = mutex.hold()) {
+      refuseIfClosed();
+      if (holds.containsKey(key)) {
+        return null;
+      }
+      Hold hold = new Hold(key, new LinkedHashSet<>());
+      holds.put(key, hold);
+      return hold;
     }
-    Hold hold = new Hold(key, new LinkedHashSet<>());
-    holds.put(key, hold);
-    return hold;
   }
 
   /** Waits for a hold of the key, ignoring interrupts. */
   Hold enter(String key) {
-    try {
-      return Blocking.join(queue(key));
-    } catch (CompletionException e) {
-      throw closed();
-    }
+    CompletableFuture<Hold> turn = queue(key);
+    boolean isOver = Blocking.despiteInterrupts(() -> await(turn, Long.MAX_VALUE));
+    return requireNonNull(result(key, turn, isOver));
   }
 
   /** Waits for a hold of the key; null if the time passes first. */
   @Nullable Hold enter(String key, long nanos) throws InterruptedException {
     CompletableFuture<Hold> turn = queue(key);
     try {
-      return Blocking.get(turn, nanos, TimeUnit.NANOSECONDS);
-    } catch (ExecutionException e) {
-      throw closed();
-    } catch (TimeoutException e) {
-      giveUp(key, turn);
-      return null;
+      return result(key, turn, await(turn, nanos));
     } catch (InterruptedException e) {
       giveUp(key, turn);
       throw e;
     }
   }
 
-  private synchronized CompletableFuture<Hold> queue(String key) {
-    Hold free = tryEnter(key);
-    CompletableFuture<Hold> turn = new CompletableFuture<>();
-    if (free == null) {
-      requireNonNull(holds.get(key)).waiters.add(turn);
-    } else {
-      turn.complete(free);
+  private boolean await(CompletableFuture<Hold> turn, long nanos) throws InterruptedException {
+    return Blocking.unlessClosed(
+        this::isStoreClosed, nanos, part -> Blocking.isDoneWithin(turn, part));
+  }
+
+  private @Nullable Hold result(String key, CompletableFuture<Hold> turn, boolean isOver) {
+    if (isOver && turn.isCompletedExceptionally()) {
+      throw closed();
+    } else if (isOver) {
+      return Blocking.join(turn);
     }
-    return turn;
+    giveUp(key, turn);
+    if (isStoreClosed()) {
+      throw new UnavailableException("the node or client of the lock is closed", null);
+    }
+    return null;
+  }
+
+  private boolean isStoreClosed() {
+    return StoreInternals.of(kv).isClosedForGood();
+  }
+
+  private CompletableFuture<Hold> queue(String key) {
+    try (var held = mutex.hold()) {
+      Hold free = tryEnter(key);
+      CompletableFuture<Hold> turn = new CompletableFuture<>();
+      if (free == null) {
+        requireNonNull(holds.get(key)).waiters.add(turn);
+      } else {
+        turn.complete(free);
+      }
+      return turn;
+    }
   }
 
   private void giveUp(String key, CompletableFuture<Hold> turn) {
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       Hold current = holds.get(key);
       if (current != null) {
         current.waiters.remove(turn);
@@ -126,28 +145,38 @@ final class Holds<C> {
   }
 
   /** The claim of the key's hold; null unless that hold is granted. */
-  synchronized @Nullable C claim(String key) {
-    Hold hold = holds.get(key);
-    return hold == null ? null : hold.claim;
+  @Nullable C claim(String key) {
+    try (var held = mutex.hold()) {
+      Hold hold = holds.get(key);
+      return hold == null ? null : hold.claim;
+    }
   }
 
   /** The claims of all granted holds. */
-  synchronized List<C> claims() {
-    return holds.values().stream().map(hold -> hold.claim).filter(Objects::nonNull).toList();
+  List<C> claims() {
+    try (var held = mutex.hold()) {
+      return holds.values().stream().map(hold -> hold.claim).filter(Objects::nonNull).toList();
+    }
   }
 
   /** The threads that have a hold or wait for one. */
-  synchronized int size() {
-    return holds.values().stream().mapToInt(hold -> 1 + hold.waiters.size()).sum();
+  int size() {
+    try (var held = mutex.hold()) {
+      return holds.values().stream().mapToInt(hold -> 1 + hold.waiters.size()).sum();
+    }
   }
 
-  synchronized boolean isClosed() {
-    return isClosed;
+  boolean isClosed() {
+    try (var held = mutex.hold()) {
+      return isClosed;
+    }
   }
 
-  synchronized void refuseIfClosed() {
-    if (isClosed) {
-      throw closed();
+  void refuseIfClosed() {
+    try (var held = mutex.hold()) {
+      if (isClosed) {
+        throw closed();
+      }
     }
   }
 
@@ -157,7 +186,7 @@ final class Holds<C> {
 
   /** Ends the waits. Granted holds keep the lease until the last of them ends. */
   void close() {
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       isClosed = true;
       for (Hold hold : holds.values()) {
         hold.waiters.forEach(turn -> turn.completeExceptionally(closed()));
@@ -245,7 +274,7 @@ final class Holds<C> {
      * @throws IllegalStateException if the table was closed meanwhile; release the claim then
      */
     void grant(C granted) {
-      synchronized (Holds.this) {
+      try (var held = mutex.hold()) {
         refuseIfClosed();
         claim = granted;
       }
@@ -253,7 +282,7 @@ final class Holds<C> {
 
     /** Runs a task after a delay, unless the hold ends or gets another alarm first. */
     void alarm(long nanos, Runnable task) {
-      synchronized (Holds.this) {
+      try (var held = mutex.hold()) {
         cancelAlarm();
         alarm = isCurrent() ? later(nanos, task) : null;
       }
@@ -266,7 +295,7 @@ final class Holds<C> {
     }
 
     boolean isCurrent() {
-      synchronized (Holds.this) {
+      try (var held = mutex.hold()) {
         return holds.get(key) == this;
       }
     }
@@ -281,7 +310,7 @@ final class Holds<C> {
      * has waited for the store already. Once the table is closed, the claim ends with the lease.
      */
     void takeBack(Runnable undo) {
-      synchronized (Holds.this) {
+      try (var held = mutex.hold()) {
         cancelAlarm();
       }
       String what = "Undoing the acquisition of the lock \"" + key + "\"";
@@ -290,7 +319,7 @@ final class Holds<C> {
 
     /** Ends a hold that has nothing in the store. Ending it again does nothing. */
     void leave() {
-      synchronized (Holds.this) {
+      try (var held = mutex.hold()) {
         if (!isCurrent()) {
           return;
         }

@@ -6,6 +6,7 @@ import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
@@ -181,8 +182,9 @@ public final class KvorumLockRegistry
     private final Thread thread = Thread.currentThread();
     private final Holds<Ownership>.Hold hold;
     private final HeldLock lock;
+    private final Mutex mutex = new Mutex();
 
-    // Guarded by this.
+    // Guarded by mutex.
     private int entries;
     private int firstUntimed; // the outermost entry without a time to live; 0: there is none
     private long deadline = System.nanoTime();
@@ -193,14 +195,16 @@ public final class KvorumLockRegistry
       this.lock = lock;
     }
 
-    synchronized void enter(long timeToLive) {
-      entries++;
-      if (timeToLive != UNTIMED) {
-        deadline = System.nanoTime() + timeToLive;
-      } else if (firstUntimed == 0) {
-        firstUntimed = entries;
+    void enter(long timeToLive) {
+      try (var held = mutex.hold()) {
+        entries++;
+        if (timeToLive != UNTIMED) {
+          deadline = System.nanoTime() + timeToLive;
+        } else if (firstUntimed == 0) {
+          firstUntimed = entries;
+        }
+        setAlarm();
       }
-      setAlarm();
     }
 
     /*
@@ -209,7 +213,7 @@ public final class KvorumLockRegistry
      * that.
      */
     Reentry reenter(long timeToLive) {
-      synchronized (this) {
+      try (var held = mutex.hold()) {
         if (hasEnded) {
           return Reentry.NOT_HELD;
         } else if (lock.isHeld()) {
@@ -222,18 +226,20 @@ public final class KvorumLockRegistry
       return wasTimed ? Reentry.NOT_HELD : Reentry.LOST;
     }
 
-    synchronized boolean renew(long timeToLive) {
-      if (hasEnded || !lock.isHeld()) {
-        return false;
+    boolean renew(long timeToLive) {
+      try (var held = mutex.hold()) {
+        if (hasEnded || !lock.isHeld()) {
+          return false;
+        }
+        deadline = System.nanoTime() + timeToLive;
+        setAlarm();
+        return true;
       }
-      deadline = System.nanoTime() + timeToLive;
-      setAlarm();
-      return true;
     }
 
     /** Returns false if the ownership had already ended. */
     boolean unlock() {
-      synchronized (this) {
+      try (var held = mutex.hold()) {
         if (hasEnded) {
           return false;
         } else if (--entries > 0) {
@@ -262,15 +268,17 @@ public final class KvorumLockRegistry
 
     private void look() {
       endIf(this::isOver);
-      synchronized (this) {
+      try (var held = mutex.hold()) {
         if (!hasEnded) {
           setAlarm();
         }
       }
     }
 
-    private synchronized boolean isOver() {
-      return firstUntimed == 0 ? System.nanoTime() - deadline >= 0 : !thread.isAlive();
+    private boolean isOver() {
+      try (var held = mutex.hold()) {
+        return firstUntimed == 0 ? System.nanoTime() - deadline >= 0 : !thread.isAlive();
+      }
     }
 
     void endWhenLost() {
@@ -278,7 +286,7 @@ public final class KvorumLockRegistry
     }
 
     private void endIf(BooleanSupplier condition) {
-      synchronized (this) {
+      try (var held = mutex.hold()) {
         if (hasEnded || !condition.getAsBoolean()) {
           return;
         }

@@ -161,6 +161,20 @@ class LocksTest {
   }
 
   @Test
+  void aClosedNodeEndsTheWaitsForAThreadOfItsProcess(LocalCluster cluster) throws Exception {
+    Lock lock = registry.obtain("job");
+    lock.lock();
+    Future<String> untimed = Outcome.elsewhere(() -> Outcome.of(lock::lock));
+    Future<String> timed = Outcome.elsewhere(() -> Outcome.of(lock::lockInterruptibly));
+    await().until(() -> registry.size() == 3);
+
+    cluster.ids().forEach(cluster::stop);
+
+    assertThat(List.of(untimed.get(), timed.get())).containsOnly("UnavailableException");
+    assertThat(registry.size()).isOne();
+  }
+
+  @Test
   void aLeaderIsToldOfItsLossAndStandsAgain() {
     List<String> events = new CopyOnWriteArrayList<>();
     LockRegistryLeaderInitiator election =

@@ -47,6 +47,7 @@ final class CallGraph {
   private final Map<String, List<String>> supertypes = new TreeMap<>();
   private final Map<String, List<String>> subtypes = new HashMap<>();
   private final Map<Method, List<Method>> lambdas = new HashMap<>();
+  private final Map<Method, List<Method>> resolved = new HashMap<>();
   private final List<Passed> passed = new ArrayList<>();
 
   CallGraph(Collection<byte[]> classFiles) {
@@ -66,10 +67,8 @@ final class CallGraph {
 
   /** The methods that a call may run. An inherited one may belong to none of the classes. */
   List<Method> resolve(Method target) {
-    return Stream.of(inherited(target), overriding(target))
-        .flatMap(found -> found)
-        .distinct()
-        .toList();
+    return resolved.computeIfAbsent(
+        target, key -> Stream.concat(inherited(key), overriding(key)).distinct().toList());
   }
 
   private Stream<Method> inherited(Method method) {

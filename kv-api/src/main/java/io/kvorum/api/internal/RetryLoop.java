@@ -51,6 +51,11 @@ public final class RetryLoop implements BackgroundTask {
     return !isClosed && !StoreInternals.of(kv).isClosedForGood();
   }
 
+  /** Sleeps for the given time, or until the loop ends. */
+  public void sleep(long nanos) throws InterruptedException {
+    Blocking.sleep(nanos, () -> !isRunning());
+  }
+
   /** Clears the failure and resets the backoff. */
   public void succeeded() {
     failure = null;
@@ -64,8 +69,10 @@ public final class RetryLoop implements BackgroundTask {
       Throwable thrown =
           ApplicationCode.failureOf(
               () -> {
-                TimeUnit.MILLISECONDS.sleep(pause);
-                attempt.run(this);
+                sleep(TimeUnit.MILLISECONDS.toNanos(pause));
+                if (isRunning()) {
+                  attempt.run(this);
+                }
               });
       pauseMillis = 0;
       if (thrown != null && isRunning()) {

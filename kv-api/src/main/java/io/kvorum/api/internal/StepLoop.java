@@ -12,6 +12,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.call.Blocking;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -357,7 +358,7 @@ public final class StepLoop {
         throw failure;
       }
       try {
-        TimeUnit.NANOSECONDS.sleep(pause);
+        Blocking.sleep(pause, node::isClosedForGood);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw failure;

@@ -4,7 +4,6 @@ package io.kvorum.api.lock;
 import io.kvorum.api.KvException;
 import io.kvorum.api.internal.RetryLoop;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +48,7 @@ final class LeaderLoop implements RetryLoop.Attempt {
         task.run(leadership);
         loop.succeeded();
         if (goesOn.getAsBoolean()) {
-          TimeUnit.NANOSECONDS.sleep(pause.toNanos());
+          loop.sleep(pause.toNanos());
         }
       }
     } catch (InterruptedException | KvException e) { // an interrupted call throws the latter

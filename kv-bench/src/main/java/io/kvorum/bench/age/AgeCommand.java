@@ -12,8 +12,8 @@ import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ abstract class AgeCommand extends BenchCommand implements Callable<Integer> {
       try {
         measure(stores, places.results(), report);
       } finally {
-        Folders.delete(stores);
+        DurableFiles.deleteTree(stores);
       }
       Json.write(places.results().resolve(spec().name() + ".json"), report);
     } catch (IOException | KvException e) {

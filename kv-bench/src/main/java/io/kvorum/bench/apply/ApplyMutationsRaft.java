@@ -7,7 +7,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.bench.jmh.Folders;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -68,7 +68,7 @@ public class ApplyMutationsRaft {
   @TearDown(Level.Trial)
   public void close() throws IOException {
     store.close();
-    Folders.delete(dir);
+    DurableFiles.deleteTree(dir);
   }
 
   /** One entry, one write, one position. */

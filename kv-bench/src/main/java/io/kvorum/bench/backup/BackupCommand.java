@@ -5,11 +5,11 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.InTurns;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.FeatureCommand;
 import io.kvorum.bench.load.KvorumTarget;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ public final class BackupCommand extends FeatureCommand {
       Backup unused = node.backup(folder);
       backups++;
       try {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -14,13 +14,13 @@ import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.LoadOptions;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.PeerStart;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.tls.SelfSigned;
 import io.kvorum.bench.tpcc.Scale;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -234,7 +234,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
         report.requireConsistency();
         return 0;
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
     } catch (IOException e) {
       throw new BenchmarkFailedException("the comparison failed: " + e, e);

@@ -10,9 +10,9 @@ import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
 import io.kvorum.bench.load.KvorumTarget;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,7 +106,7 @@ public final class ContentionCommand extends BenchCommand implements Callable<In
       try (KvorumTarget cluster = KvorumTarget.start(folder, REPLICAS, SyncMode.SYNC)) {
         measure(cluster, report);
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
       Json.write(places.results().resolve("contention.json"), report);
     } catch (IOException | LoadFailedException | KvException e) {

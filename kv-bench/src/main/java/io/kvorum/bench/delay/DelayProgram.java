@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.delay;
 
-import io.kvorum.bench.jmh.Folders;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -92,7 +92,7 @@ public final class DelayProgram implements AutoCloseable {
   @Override
   public void close() throws IOException {
     if (folder != null) {
-      Folders.delete(folder);
+      DurableFiles.deleteTree(folder);
     }
   }
 }

@@ -7,8 +7,8 @@ import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.IOException;
@@ -81,7 +81,7 @@ public final class FailoverCommand extends BenchCommand implements Callable<Inte
       try {
         return report(measure(folder), places.results());
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
     } catch (IOException | ReplicaProcessException e) {
       throw new BenchmarkFailedException("the measurement failed: " + e.getMessage(), e);

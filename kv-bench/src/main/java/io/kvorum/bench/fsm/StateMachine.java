@@ -6,11 +6,11 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +65,7 @@ public class StateMachine {
   @TearDown(Level.Trial)
   public void close() throws IOException {
     store.close();
-    Folders.delete(dir);
+    DurableFiles.deleteTree(dir);
   }
 
   /** Puts of new keys. */

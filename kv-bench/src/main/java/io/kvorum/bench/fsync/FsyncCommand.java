@@ -8,8 +8,8 @@ import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.db.StoreIo;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -124,7 +124,7 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
             err.print(result.row());
             err.flush();
           } finally {
-            Folders.delete(folder);
+            DurableFiles.deleteTree(folder);
           }
         }
       }

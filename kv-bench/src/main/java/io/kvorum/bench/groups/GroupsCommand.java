@@ -9,8 +9,8 @@ import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -161,7 +161,7 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
       try {
         measure(folder, places.results(), report);
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
       Json.write(places.results().resolve("groups.json"), report);
     } catch (IOException | LoadFailedException | KvException e) {

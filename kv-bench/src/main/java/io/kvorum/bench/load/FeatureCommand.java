@@ -6,7 +6,7 @@ import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public abstract class FeatureCommand extends BenchCommand implements Callable<In
         measure(folder);
         return 0;
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
     } catch (IOException | LoadFailedException | CompletionException e) {
       throw new BenchmarkFailedException("the run failed: " + e.getMessage(), e);

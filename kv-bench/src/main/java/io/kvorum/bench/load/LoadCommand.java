@@ -9,7 +9,7 @@ import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ public final class LoadCommand extends BenchCommand implements Callable<Integer>
         report(measure(folder, syncMode));
         return 0;
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
     } catch (IOException | LoadFailedException e) {
       throw new BenchmarkFailedException("the load run failed: " + e.getMessage(), e);

@@ -6,8 +6,8 @@ import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -72,7 +72,7 @@ public final class MirrorCommand extends BenchCommand implements Callable<Intege
         out.println(result);
         out.flush();
       } finally {
-        Folders.delete(folder);
+        DurableFiles.deleteTree(folder);
       }
     } catch (IOException e) {
       throw new BenchmarkFailedException("a measurement failed: " + e.getMessage(), e);

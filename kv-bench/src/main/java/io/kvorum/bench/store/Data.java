@@ -124,9 +124,4 @@ public enum Data {
     Folders.copy(dir(), copy);
     return copy;
   }
-
-  /** Deletes a copy, which is closed. */
-  static void delete(Path copy) throws IOException {
-    Folders.delete(copy);
-  }
 }

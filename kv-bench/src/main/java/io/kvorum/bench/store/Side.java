@@ -4,6 +4,7 @@ package io.kvorum.bench.store;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.bench.store.raw.RawDatabase;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +67,7 @@ public abstract class Side {
       db.close();
     }
     if (copy != null) {
-      Data.delete(copy);
+      DurableFiles.deleteTree(copy);
     }
   }
 }

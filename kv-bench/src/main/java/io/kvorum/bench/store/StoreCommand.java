@@ -3,9 +3,9 @@ package io.kvorum.bench.store;
 
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.JmhRun;
 import io.kvorum.bench.jmh.RunFolders;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ public final class StoreCommand extends BenchCommand implements Callable<Integer
         stdout.flush();
         return 0;
       } finally {
-        Folders.delete(stores);
+        DurableFiles.deleteTree(stores);
       }
     } catch (IOException e) {
       throw new BenchmarkFailedException("the stores could not be created: " + e, e);

@@ -103,31 +103,13 @@ public record RunFolder(Path path, boolean temporary) {
 
   /** Deletes a temporary folder with its content; a folder that the user named stays. */
   public void deleteIfTemporary() {
-    if (!temporary) {
-      return;
+    try {
+      if (temporary) {
+        DurableFiles.deleteTree(path);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    walk(
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.deleteIfExists(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            return continueIfGone(e);
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path dir, @Nullable IOException e)
-              throws IOException {
-            continueIfGone(e);
-            Files.deleteIfExists(dir);
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 
   private void walk(SimpleFileVisitor<Path> visitor) {

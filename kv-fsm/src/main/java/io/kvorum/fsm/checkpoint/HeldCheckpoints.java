@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.checkpoint;
 
+import io.kvorum.api.internal.call.Mutex;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,8 +21,9 @@ final class HeldCheckpoints {
 
   private final BooleanSupplier room;
   private final Runnable onLetGo;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this.
+  // Guarded by mutex.
   private final List<HeldCheckpoint> held = new ArrayList<>();
   private boolean full; // it was said
 
@@ -35,34 +37,42 @@ final class HeldCheckpoints {
   }
 
   void add(HeldCheckpoint one) {
-    synchronized (this) {
+    try (var alone = mutex.hold()) {
       held.add(one);
     }
     checkRoom();
   }
 
-  synchronized void remove(HeldCheckpoint one) {
-    held.remove(one);
+  void remove(HeldCheckpoint one) {
+    try (var alone = mutex.hold()) {
+      held.remove(one);
+    }
   }
 
-  synchronized boolean contains(HeldCheckpoint one) {
-    return held.contains(one);
+  boolean contains(HeldCheckpoint one) {
+    try (var alone = mutex.hold()) {
+      return held.contains(one);
+    }
   }
 
   /** Whether a checkpoint is being copied. */
-  synchronized boolean isBeingCopied(Path checkpoint) {
-    return held.stream().anyMatch(each -> each.isBeingCopied() && each.dir().equals(checkpoint));
+  boolean isBeingCopied(Path checkpoint) {
+    try (var alone = mutex.hold()) {
+      return held.stream().anyMatch(each -> each.isBeingCopied() && each.dir().equals(checkpoint));
+    }
   }
 
   /** The first entry of the log that has to stay; the highest number if none has. */
-  synchronized long firstKept() {
-    return held.stream().mapToLong(HeldCheckpoint::firstKept).min().orElse(Long.MAX_VALUE);
+  long firstKept() {
+    try (var alone = mutex.hold()) {
+      return held.stream().mapToLong(HeldCheckpoint::firstKept).min().orElse(Long.MAX_VALUE);
+    }
   }
 
   /** Releases all holds when the disk has no room for them. */
   void checkRoom() {
     boolean roomy = room.getAsBoolean();
-    synchronized (this) {
+    try (var alone = mutex.hold()) {
       if (roomy) {
         full = false;
         return;

@@ -32,6 +32,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
@@ -85,6 +86,7 @@ final class BlockingCalls {
   private static final int JOBS = 20;
 
   private final Stage stage;
+  private final Mutex oneAtATime = new Mutex();
   private final Map<ReplicatedKv, Sequence> sequences = new ConcurrentHashMap<>();
   private final Set<Long> numbers = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean isInRegistryLock = new AtomicBoolean();
@@ -582,7 +584,7 @@ final class BlockingCalls {
 
   /* A backup of all groups waits for a move, and a node makes one move at a time. */
   private void groupsBackup(Play play) throws Exception {
-    synchronized (stage) {
+    try (var held = oneAtATime.hold()) {
       Play.Action backup = () -> play.node.groups().backup(play.folder);
       if (play.disturbed(backup) != null) {
         backup.run(); // the folder is free
@@ -596,7 +598,7 @@ final class BlockingCalls {
     map.putAll(Map.of("a", "1", "b", "2"));
     KeyRange range = KeyRange.prefix(bytes(map.prefix()));
     boolean isInFirst = play.name.startsWith(Stage.IN_FIRST_GROUP);
-    synchronized (stage) {
+    try (var held = oneAtATime.hold()) {
       Play.Action move =
           () ->
               play.node

@@ -78,6 +78,11 @@ final class Stage implements AutoCloseable {
     return cluster.running();
   }
 
+  /** The leader and the follower are those of the first group. */
+  List<ReplicatedKv> leaderFollowerAndClient() {
+    return List.of(cluster.awaitLeader().kv(), cluster.awaitFollower().kv(), client.kv());
+  }
+
   KvorumClient newClient() {
     return KvorumClient.builder()
         .seeds(cluster.address(cluster.ids().get(0)))

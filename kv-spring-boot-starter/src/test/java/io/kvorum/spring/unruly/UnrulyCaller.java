@@ -3,6 +3,7 @@ package io.kvorum.spring.unruly;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.spring.unruly.Play.Disturbance;
 import io.kvorum.store.rocks.NativeHandles;
 import java.lang.management.ManagementFactory;
@@ -14,14 +15,19 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Plays each of the {@link BlockingCalls} in each round: in the common pool, many at a time, and
  * with each kind of disturbance. The undisturbed calls run between the others and must not notice
  * them. The seed decides the order, the store and the moments, but not the schedule of the threads.
+ *
+ * <p>With carriers, the calls run in virtual threads instead, and none of them may park while it is
+ * pinned.
  */
 final class UnrulyCaller {
 
@@ -41,18 +47,23 @@ final class UnrulyCaller {
   private final Map<String, Play.Call> calls;
   private final Stage stage;
   private final Random random;
+  private final Executor threads;
   private final Map<String, Integer> endings = new TreeMap<>();
   private final Semaphore places = new Semaphore(AT_ONCE);
+  private final AtomicInteger failures = new AtomicInteger();
   private int plays;
-  private int failures;
 
-  private UnrulyCaller(Stage stage, long seed) {
+  private UnrulyCaller(Stage stage, long seed, Executor threads) {
+    this.threads = threads;
     this.calls = new BlockingCalls(stage).byName();
     this.stage = stage;
     this.random = new Random(seed);
   }
 
-  /** The arguments are an empty folder, the seed, the rounds, and optionally a pattern of calls. */
+  /**
+   * The arguments are an empty folder, the seed, the rounds, the carriers or 0, and optionally a
+   * pattern of calls.
+   */
   public static void main(String[] arguments) {
     String pool = "java.util.concurrent.ForkJoinPool.common.";
     System.setProperty(pool + "parallelism", Integer.toString(POOL_THREADS));
@@ -70,20 +81,34 @@ final class UnrulyCaller {
 
   private static int run(String[] arguments) throws Exception {
     assertThat(ForkJoinPool.getCommonPoolParallelism()).isEqualTo(POOL_THREADS);
+    int carriers = Integer.parseInt(arguments[3]);
     UnrulyCaller caller;
-    try (Stage stage = new Stage(Path.of(arguments[0]))) {
-      caller = new UnrulyCaller(stage, Long.parseLong(arguments[1]));
-      caller.calls.keySet().removeIf(name -> arguments.length > 3 && !name.matches(arguments[3]));
+    try (Stage stage = new Stage(Path.of(arguments[0]));
+        VirtualThreads virtual =
+            carriers == 0 ? null : new VirtualThreads(carriers, stage.folder)) {
+      Executor threads = virtual == null ? ForkJoinPool.commonPool() : virtual;
+      caller = new UnrulyCaller(stage, Long.parseLong(arguments[1]), threads);
+      caller.calls.keySet().removeIf(name -> arguments.length > 4 && !name.matches(arguments[4]));
+      if (virtual != null) {
+        for (ReplicatedKv kv : stage.leaderFollowerAndClient()) {
+          new Crowd(kv, caller.random).play(virtual);
+          virtual.checkPins();
+        }
+      }
       caller.round(List.of(Disturbance.NONE));
       for (int round = Integer.parseInt(arguments[2]); round > 0; round--) {
         caller.round(List.of(Disturbance.values()));
       }
-      caller.round(List.of(Disturbance.NONE));
+      if (virtual == null) {
+        caller.round(List.of(Disturbance.NONE));
+      } else {
+        virtual.checkPins();
+      }
       System.out.println(caller.plays + " calls ended so: " + caller.endings);
       stage.checkHealth();
     }
     assertThat(NativeHandles.list()).as("open native handles").isEmpty();
-    return caller.failures;
+    return caller.failures.get();
   }
 
   private void round(List<Disturbance> disturbances) throws InterruptedException {
@@ -99,14 +124,14 @@ final class UnrulyCaller {
     for (int first = 0; first < round.size(); first += BATCH) {
       List<Play> batch = round.subList(first, Math.min(first + BATCH, round.size()));
       acquire(batch.size());
-      ForkJoinPool.commonPool().execute(() -> batch.forEach(this::submit));
+      threads.execute(() -> batch.forEach(this::submit));
     }
     acquire(AT_ONCE);
     places.release(AT_ONCE);
   }
 
   private void submit(Play play) {
-    var unused = CompletableFuture.runAsync(() -> perform(play));
+    var unused = CompletableFuture.runAsync(() -> perform(play), threads);
   }
 
   private void acquire(int count) throws InterruptedException {
@@ -128,11 +153,8 @@ final class UnrulyCaller {
         endings.merge(ending, 1, Integer::sum);
       }
     } catch (Throwable e) {
-      synchronized (this) {
-        failures++;
-        System.out.println("FAILED " + play + ": " + e);
-        e.printStackTrace(System.out);
-      }
+      failures.incrementAndGet();
+      new AssertionError("FAILED " + play, e).printStackTrace(System.out);
     } finally {
       places.release();
     }

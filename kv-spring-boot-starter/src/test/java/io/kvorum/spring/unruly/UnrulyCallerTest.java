@@ -8,28 +8,46 @@ import io.kvorum.testkit.powerloss.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link UnrulyCaller} in a JVM of its own, which has its own common pool and may crash. */
 @Tag("slow")
-@Tag("gate")
 @Timeout(4 * 3600)
 class UnrulyCallerTest {
 
-  private static final int ROUNDS = 4 * Integer.getInteger("kvorum.effort", 1);
+  private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
+
+  @TempDir Path folder;
 
   @Test
-  void eachCallEndsWithItsResultOrADocumentedException(@TempDir Path folder) throws Exception {
+  @Tag("gate")
+  void eachCallEndsWithItsResultOrADocumentedException() throws Exception {
+    play(4 * EFFORT, 0);
+  }
+
+  /** The gate runs it on JDK 21. From JDK 24 on, a monitor pins no thread. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  @Tag("virtual")
+  @EnabledForJreRange(min = JRE.JAVA_21, disabledReason = "needs virtual threads")
+  void noVirtualThreadParksWhileItIsPinned(int carriers) throws Exception {
+    play(EFFORT, carriers);
+  }
+
+  private void play(int rounds, int carriers) throws Exception {
+    long seed = Seeds.of(UnrulyCallerTest.class) + carriers;
     List<String> arguments =
-        List.of(
-            folder.toString(),
-            Long.toString(Seeds.of(UnrulyCallerTest.class)),
-            Integer.toString(ROUNDS));
+        Stream.of(folder, seed, rounds, carriers).map(Object::toString).toList();
     try (ChildJvm child = ChildJvm.start(UnrulyCaller.class, arguments, 1024)) {
-      child.awaitSuccess(Duration.ofMinutes(5 + ROUNDS / 2));
+      child.awaitSuccess(Duration.ofMinutes(5 + rounds / 2));
 
       System.out.println(child.output());
       assertThat(child.output()).contains("failures: 0");

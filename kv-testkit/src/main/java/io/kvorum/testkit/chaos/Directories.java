@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.chaos;
 
+import io.kvorum.store.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.io.Reader;
@@ -21,8 +22,10 @@ final class Directories {
 
   /** Deletes a directory and its content, if it exists. */
   static void delete(Path directory) {
-    if (Files.exists(directory)) {
-      below(directory).stream().sorted(Comparator.reverseOrder()).forEach(Directories::remove);
+    try {
+      DurableFiles.deleteTree(directory);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -88,14 +91,6 @@ final class Directories {
   private static List<Path> below(Path directory) {
     try (Stream<Path> files = Files.walk(directory)) {
       return files.toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static void remove(Path file) {
-    try {
-      Files.delete(file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

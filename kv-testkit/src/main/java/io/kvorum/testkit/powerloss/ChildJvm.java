@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.powerloss;
 
+import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.process.JavaCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,10 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * A JVM started by a test, with the class path of this JVM. Its standard output and error go to one
@@ -103,7 +102,7 @@ public final class ChildJvm implements AutoCloseable {
       preparation.prepare(builder);
       return new ChildJvm(builder.start(), folder, output);
     } catch (IOException | RuntimeException e) {
-      delete(folder);
+      DurableFiles.deleteTree(folder);
       throw e;
     }
   }
@@ -163,15 +162,7 @@ public final class ChildJvm implements AutoCloseable {
   @Override
   public void close() throws InterruptedException, IOException {
     kill();
-    delete(folder);
-  }
-
-  private static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    DurableFiles.deleteTree(folder);
   }
 
   /** An action that prepares the process before it starts. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.call;
 
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -10,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,13 @@ public final class Blocking {
     void await() throws InterruptedException;
   }
 
+  /** A wait with a limit, which tells whether the awaited thing has happened. */
+  @FunctionalInterface
+  public interface TimedWait {
+    boolean await(long nanos) throws InterruptedException;
+  }
+
+  private static final long CLOSE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final Backoff JOIN_POLLS = Backoff.ofMillis(1, 100);
 
   private Blocking() {}
@@ -63,6 +72,16 @@ public final class Blocking {
       await(pending, false, time, unit);
     }
     return future.get(time, unit);
+  }
+
+  /** Waits up to the given time, and returns whether the future is done, however it has ended. */
+  public static boolean isDoneWithin(Future<?> future, long nanos) throws InterruptedException {
+    try {
+      Object unused = get(future, nanos, TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException | CancellationException e) {
+      // isDone tells
+    }
+    return future.isDone();
   }
 
   /**
@@ -101,6 +120,32 @@ public final class Blocking {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /**
+   * Runs a wait for up to the given time, and returns its result. It gives up soon after the node
+   * or other owner, without which it cannot succeed, has closed.
+   */
+  public static boolean unlessClosed(BooleanSupplier isClosed, long nanos, TimedWait wait)
+      throws InterruptedException {
+    for (long left = nanos; left > 0 && !isClosed.getAsBoolean(); left -= CLOSE_POLL_NANOS) {
+      if (wait.await(Math.min(left, CLOSE_POLL_NANOS))) {
+        return true;
+      }
+    }
+    return wait.await(0);
+  }
+
+  /** Sleeps for the given time, or {@linkplain #unlessClosed until the close}. */
+  public static void sleep(long nanos, BooleanSupplier isClosed) throws InterruptedException {
+    boolean unused =
+        unlessClosed(
+            isClosed,
+            nanos,
+            part -> {
+              TimeUnit.NANOSECONDS.sleep(part);
+              return false;
+            });
   }
 
   /** Runs the wait once. A pool gets a spare thread meanwhile, if it has one to give. */

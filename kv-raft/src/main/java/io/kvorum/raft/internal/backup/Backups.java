@@ -7,6 +7,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
@@ -33,6 +34,7 @@ public final class Backups implements Archivable, AutoCloseable {
 
   private static final Duration SHORTEST = Duration.ofMinutes(1);
 
+  private final Mutex mutex = new Mutex();
   private final String replica;
   private final BackupSource source;
   private final Scheduler scheduler;
@@ -187,10 +189,12 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /** Notes that the folder holds no backup. The {@link #age} goes on rising. */
-  synchronized void lost() {
-    if (restorable != null) {
-      firstKept = restorable;
-      restorable = null;
+  void lost() {
+    try (var held = mutex.hold()) {
+      if (restorable != null) {
+        firstKept = restorable;
+        restorable = null;
+      }
     }
   }
 
@@ -219,21 +223,25 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   @Override
-  public synchronized void expect() {
-    if (firstKept == null) {
-      Instant since = note.read().orElseGet(scheduler::now);
-      firstKept = since;
-      note.write(since);
+  public void expect() {
+    try (var held = mutex.hold()) {
+      if (firstKept == null) {
+        Instant since = note.read().orElseGet(scheduler::now);
+        firstKept = since;
+        note.write(since);
+      }
     }
   }
 
   @Override
-  public synchronized void restores(Instant time) {
-    Instant before = restorable;
-    if (before == null || time.isAfter(before)) {
-      restorable = time;
-      if (firstKept != null) {
-        note.update(time);
+  public void restores(Instant time) {
+    try (var held = mutex.hold()) {
+      Instant before = restorable;
+      if (before == null || time.isAfter(before)) {
+        restorable = time;
+        if (firstKept != null) {
+          note.update(time);
+        }
       }
     }
   }

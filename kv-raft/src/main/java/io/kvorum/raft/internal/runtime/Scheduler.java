@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -118,14 +120,11 @@ public final class Scheduler implements Ticker, AutoCloseable {
     if (this != SYSTEM) {
       return new Scheduler(owner, ticker, delays, random, uuids, own, starters, null, () -> {});
     }
-    ScheduledThreadPoolExecutor threads =
-        new ScheduledThreadPoolExecutor(
-            THREADS,
-            task -> Threads.create("kvorum-" + owner + "-timer", starters, task, failures));
-    threads.setRemoveOnCancelPolicy(true);
-    Delays timer = (task, nanos) -> threads.schedule(task, nanos, TimeUnit.NANOSECONDS);
+    ThreadPool timer =
+        new ThreadPool(
+            THREADS, task -> Threads.create("kvorum-" + owner + "-timer", starters, task, own));
     return new Scheduler(
-        owner, ticker, timer, random, uuids, own, starters, null, threads::shutdownNow);
+        owner, ticker, timer::schedule, random, uuids, own, starters, null, timer::shutdownNow);
   }
 
   /** A scheduler on the same threads that can be closed alone. */
@@ -157,6 +156,15 @@ public final class Scheduler implements Ticker, AutoCloseable {
   @Override
   public void park(long nanos) {
     ticker.park(nanos);
+  }
+
+  /** Also throws UnavailableException if this scheduler is closed, so that no poll outlives it. */
+  @Override
+  public void pause(long nanos, String when) {
+    Ticker.super.pause(nanos, when);
+    if (closed) {
+      throw new UnavailableException(node + " was closed " + when, null);
+    }
   }
 
   /** Random numbers for jitter and first sequence numbers; predictable. */
@@ -194,7 +202,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
 
   /** Up to the given number of threads for tasks that may block. Idle threads end. */
   public ExecutorService pool(String name, int threads) {
-    return Threads.pool(threads, task -> thread(name, task));
+    return new ThreadPool(threads, task -> thread(name, task));
   }
 
   /**
@@ -260,9 +268,12 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return Thread.currentThread() instanceof FastThreadLocalThread;
   }
 
-  /** Runs a task that may wait for a disk: in this thread, unless it is an event loop. */
+  /**
+   * Runs a task that may wait for a disk, or inside a monitor of Ratis: in this thread, unless it
+   * is an event loop or a virtual thread.
+   */
   public void offEventLoop(Runnable task) {
-    if (isOnEventLoop()) {
+    if (isOnEventLoop() || Blocking.isVirtual()) {
       try {
         upkeep.execute(task);
         return;

@@ -79,12 +79,16 @@ final class TaskFailures implements ApplicationCode.NodeHandler {
     log(owner, "a background task", failure);
   }
 
-  private synchronized void log(String owner, String task, Throwable failure) {
+  private void log(String owner, String task, Throwable failure) {
     StackTraceElement[] trace = failure.getStackTrace();
     String kind = owner + " " + failure.getClass() + (trace.length == 0 ? "" : " at " + trace[0]);
-    quiet.values().removeIf(Deadline::hasPassed);
-    if (quiet.putIfAbsent(kind, ticker.deadline(QUIET)) == null) {
+    if (isNews(kind)) {
       LOG.warn("{}: {} has failed", owner, task, failure);
     }
+  }
+
+  private synchronized boolean isNews(String kind) {
+    quiet.values().removeIf(Deadline::hasPassed);
+    return quiet.putIfAbsent(kind, ticker.deadline(QUIET)) == null;
   }
 }

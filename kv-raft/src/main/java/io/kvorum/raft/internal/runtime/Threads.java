@@ -9,13 +9,10 @@ import io.kvorum.api.internal.call.ThreadPool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -41,10 +38,6 @@ final class Threads {
     } catch (Throwable e) {
       failures.report(Thread.currentThread().getName(), e);
     }
-  }
-
-  static ExecutorService pool(int threads, ThreadFactory factory) {
-    return new ThreadPool(threads, factory);
   }
 
   static ExecutorService onDemand(ThreadFactory factory) {
@@ -92,14 +85,12 @@ final class Threads {
 
   private static void awaitEndOrInterrupt(CompletableFuture<?> end) {
     try {
-      Blocking.get(end, YEAR_SECONDS, TimeUnit.SECONDS);
+      boolean unused = Blocking.isDoneWithin(end, Long.MAX_VALUE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       if (isJvmExiting()) {
         throw new UnavailableException("the JVM is shutting down", e);
       }
-    } catch (ExecutionException | TimeoutException e) {
-      // The caller inspects the future.
     }
   }
 

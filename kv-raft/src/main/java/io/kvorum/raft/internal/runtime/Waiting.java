@@ -3,9 +3,10 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
-import java.util.concurrent.CancellationException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,8 @@ public final class Waiting {
 
   /* The futures keep the deadline themselves; this is only so that no bug waits for ever. */
   static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final Duration LAST_ANSWER = Duration.ofMillis(250);
 
   private Waiting() {}
 
@@ -36,12 +39,27 @@ public final class Waiting {
       return Blocking.get(future, deadline.remainingNanos() + GRACE_NANOS, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw late.apply("the waiting thread was interrupted", e);
+      return lastAnswer(future, late.apply("the waiting thread was interrupted", e), deadline);
     } catch (TimeoutException e) {
-      throw late.apply("there was no answer before the deadline", e);
+      return lastAnswer(future, late.apply("there was no answer before the deadline", e), deadline);
     } catch (ExecutionException e) {
       throw forCaller(e.getCause() == null ? e : e.getCause());
     }
+  }
+
+  /*
+   * A write may have been answered just before it was given up. Its outcome record then forgets it,
+   * so outcomeOf could not tell the caller, but the answer is about to arrive.
+   */
+  private static <T> T lastAnswer(CompletableFuture<T> future, KvException end, Deadline deadline) {
+    if (end instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()) {
+      Deadline soon = deadline.ticker().deadline(LAST_ANSWER);
+      if (Blocking.despiteInterrupts(() -> Blocking.isDoneWithin(future, soon.remainingNanos()))
+          && !future.isCompletedExceptionally()) {
+        return Blocking.join(future);
+      }
+    }
+    throw end;
   }
 
   /** Repeats a call until the deadline while too much is in flight; a refusal changes nothing. */
@@ -67,15 +85,7 @@ public final class Waiting {
    */
   public static boolean untilDone(CompletableFuture<?> future, long seconds, Ticker ticker) {
     long end = ticker.nanos() + TimeUnit.SECONDS.toNanos(seconds);
-    return Blocking.despiteInterrupts(
-        () -> {
-          try {
-            Object unused = Blocking.get(future, end - ticker.nanos(), TimeUnit.NANOSECONDS);
-          } catch (ExecutionException | TimeoutException | CancellationException e) {
-            // isDone tells
-          }
-          return future.isDone();
-        });
+    return Blocking.despiteInterrupts(() -> Blocking.isDoneWithin(future, end - ticker.nanos()));
   }
 
   /** The exception itself, with this thread's stack, if it is one of ours; else wrapped. */

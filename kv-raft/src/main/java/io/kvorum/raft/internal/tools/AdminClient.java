@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.client.OneRange;
 import io.kvorum.raft.internal.client.remote.CallEffect;
 import io.kvorum.raft.internal.client.remote.LeaderCache;
@@ -83,8 +84,9 @@ public final class AdminClient implements AutoCloseable {
   private final @Nullable String name;
   private final View first;
   private final Scheduler scheduler;
-  private @Nullable View additional; // guarded by this
-  private @Nullable RemoteReplica replica; // guarded by this
+  private final Mutex mutex = new Mutex();
+  private @Nullable View additional; // guarded by mutex
+  private @Nullable RemoteReplica replica; // guarded by mutex
   private final MembersChange change;
 
   /**
@@ -485,25 +487,30 @@ public final class AdminClient implements AutoCloseable {
     return moved;
   }
 
-  private synchronized RemoteReplica replica() {
-    if (replica == null) {
-      replica = RemoteReplica.reach(addresses, view().links, network, scheduler);
+  private RemoteReplica replica() {
+    try (var held = mutex.hold()) {
+      if (replica == null) {
+        replica = RemoteReplica.reach(addresses, view().links, network, scheduler);
+      }
+      return replica;
     }
-    return replica;
   }
 
   // ---- finding the nodes -----------------------------------------------------------------------
 
   /* The id of an additional group follows from the name of the cluster. */
-  private synchronized View view() {
-    if (name == null) {
-      return first;
-    } else if (additional == null) {
-      Map<String, String> report =
-          RemoteReplica.reach(addresses, first.links, network, scheduler).status();
-      additional = new View(GroupSettings.groupId(report.getOrDefault("cluster", ""), name), first);
+  private View view() {
+    try (var held = mutex.hold()) {
+      if (name == null) {
+        return first;
+      } else if (additional == null) {
+        Map<String, String> report =
+            RemoteReplica.reach(addresses, first.links, network, scheduler).status();
+        additional =
+            new View(GroupSettings.groupId(report.getOrDefault("cluster", ""), name), first);
+      }
+      return additional;
     }
-    return additional;
   }
 
   /** One group of the nodes, and the connections to it. */

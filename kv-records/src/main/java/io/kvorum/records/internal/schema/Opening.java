@@ -16,6 +16,7 @@ import io.kvorum.records.DuplicateKeyException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,7 @@ public final class Opening<T> {
 
   private final String subject;
   private final Duration callTimeout;
+  private final BooleanSupplier isStoreClosed;
 
   /** Released by the result, or by the first failure that is not an outage. */
   private final CountDownLatch answered = new CountDownLatch(1);
@@ -39,13 +41,14 @@ public final class Opening<T> {
   private volatile long openedAtNanos;
   private volatile @Nullable Throwable failure;
 
-  private Opening(String subject, Duration callTimeout) {
+  private Opening(String subject, Duration callTimeout, BooleanSupplier isStoreClosed) {
     this.subject = subject;
     this.callTimeout = callTimeout;
+    this.isStoreClosed = isStoreClosed;
   }
 
   public static <T> Opening<T> done(T result) {
-    Opening<T> opening = new Opening<>("", Duration.ZERO);
+    Opening<T> opening = new Opening<>("", Duration.ZERO, () -> false);
     opening.result = result;
     return opening;
   }
@@ -56,8 +59,9 @@ public final class Opening<T> {
    * @param kind "table" or "queue"
    */
   public static <T> Opening<T> start(String kind, String name, ReplicatedKv kv, Supplier<T> open) {
+    StoreInternals store = StoreInternals.of(kv);
     Opening<T> opening =
-        new Opening<>(kind + " \"" + name + "\"", StoreInternals.of(kv).callTimeout());
+        new Opening<>(kind + " \"" + name + "\"", store.callTimeout(), store::isClosedForGood);
     RetryLoop.start("kvorum-open-" + name, kv, loop -> opening.attempt(open, loop));
     return opening;
   }
@@ -98,7 +102,13 @@ public final class Opening<T> {
     Preconditions.between(wait, Duration.ZERO, Duration.ofDays(1), "wait");
     try {
       boolean unused =
-          result != null || Blocking.on(() -> answered.await(wait.toNanos(), TimeUnit.NANOSECONDS));
+          result != null
+              || Blocking.on(
+                  () ->
+                      Blocking.unlessClosed(
+                          isStoreClosed,
+                          wait.toNanos(),
+                          nanos -> answered.await(nanos, TimeUnit.NANOSECONDS)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new UnavailableException("interrupted while waiting for " + subject + " to open", e);
@@ -108,6 +118,9 @@ public final class Opening<T> {
       return present;
     }
     Throwable cause = failure;
+    if (isStoreClosed.getAsBoolean()) {
+      throw new UnavailableException(subject + " is not open: its node or client is closed", cause);
+    }
     String reason =
         cause == null ? "it is waiting for the store, or for an index build" : cause.getMessage();
     throw new UnavailableException(subject + " is not open: " + reason, cause);

@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -31,8 +32,9 @@ public final class LockRetries {
   private final Scheduler scheduler;
   private final Counts counts;
   private final CompletableFuture<Commit> result = new CompletableFuture<>();
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private GroupWrites.@Nullable Submitted current;
   private boolean givenUp;
   private int retries;
@@ -57,13 +59,15 @@ public final class LockRetries {
     return new GroupWrites.Submitted(deadline, this::giveUp, result);
   }
 
-  private synchronized void attempt() {
-    if (givenUp) {
-      return;
+  private void attempt() {
+    try (var held = mutex.hold()) {
+      if (givenUp) {
+        return;
+      }
+      GroupWrites.Submitted submitted = way.apply(deadline);
+      current = submitted;
+      CompletableFuture<Commit> unused = submitted.commit().whenComplete(this::ended);
     }
-    GroupWrites.Submitted submitted = way.apply(deadline);
-    current = submitted;
-    CompletableFuture<Commit> unused = submitted.commit().whenComplete(this::ended);
   }
 
   private void ended(@Nullable Commit commit, @Nullable Throwable error) {
@@ -77,25 +81,28 @@ public final class LockRetries {
     }
   }
 
-  private synchronized boolean isSentAgain() {
+  private boolean isSentAgain() {
+    try (var held = mutex.hold()) {
 
-    current = null;
-    if (retries == 0) {
-      CompletableFuture<Boolean> unused =
-          scheduler
-              .orTimeout(
-                  result.copy(), deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
-              .handle(
-                  (commit, error) ->
-                      !result.isDone()
-                          && result.completeExceptionally(giveUp("the deadline has passed", null)));
+      current = null;
+      if (retries == 0) {
+        CompletableFuture<Boolean> unused =
+            scheduler
+                .orTimeout(
+                    result.copy(), deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
+                .handle(
+                    (commit, error) ->
+                        !result.isDone()
+                            && result.completeExceptionally(
+                                giveUp("the deadline has passed", null)));
+      }
+      counts.conflict();
+      boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);
+      if (isSent) {
+        counts.retry();
+      }
+      return isSent;
     }
-    counts.conflict();
-    boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);
-    if (isSent) {
-      counts.retry();
-    }
-    return isSent;
   }
 
   private void again() {
@@ -106,11 +113,13 @@ public final class LockRetries {
     }
   }
 
-  private synchronized KvException giveUp(String why, @Nullable Throwable cause) {
-    givenUp = true;
-    return current == null
-        ? new UnavailableException(
-            why + "; one of the keys to write was locked by a transaction", cause)
-        : current.giveUp().because(why, cause);
+  private KvException giveUp(String why, @Nullable Throwable cause) {
+    try (var held = mutex.hold()) {
+      givenUp = true;
+      return current == null
+          ? new UnavailableException(
+              why + "; one of the keys to write was locked by a transaction", cause)
+          : current.giveUp().because(why, cause);
+    }
   }
 }

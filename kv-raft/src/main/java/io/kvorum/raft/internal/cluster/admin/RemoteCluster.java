@@ -7,6 +7,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ProcessName;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.client.KvClient;
@@ -111,8 +112,9 @@ public final class RemoteCluster implements AutoCloseable {
   private volatile @Nullable CatalogRoutes routes;
 
   private volatile boolean closed;
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private final Map<RemoteGroup, Router> routers = new HashMap<>();
 
   /**
@@ -333,18 +335,20 @@ public final class RemoteCluster implements AutoCloseable {
     return (group == null ? routes().router() : router(remote, group)).client(settings.timeout());
   }
 
-  private synchronized CatalogRoutes routes() {
-    CatalogRoutes kept = routes;
-    if (kept == null) {
-      kept =
-          CatalogRoutes.ofClient(
-              router(first(), null),
-              this::additional,
-              name -> GroupSettings.groupId(cluster, name).getMostSignificantBits(),
-              context.subscriptions());
-      routes = kept;
+  private CatalogRoutes routes() {
+    try (var held = mutex.hold()) {
+      CatalogRoutes kept = routes;
+      if (kept == null) {
+        kept =
+            CatalogRoutes.ofClient(
+                router(first(), null),
+                this::additional,
+                name -> GroupSettings.groupId(cluster, name).getMostSignificantBits(),
+                context.subscriptions());
+        routes = kept;
+      }
+      return kept;
     }
-    return kept;
   }
 
   /**
@@ -389,37 +393,43 @@ public final class RemoteCluster implements AutoCloseable {
     return settings.valueBytes();
   }
 
-  private synchronized Router router(RemoteGroup remote, @Nullable String name) {
-    StoreId store =
-        name == null
-            ? new StoreId(GroupSettings.idOf(cluster), known::history)
-            : new StoreId(GroupSettings.groupId(cluster, name), () -> null);
-    return routers.computeIfAbsent(
-        remote,
-        missing ->
-            new Router(
-                ProcessName.own().label() + " (" + id + ")",
-                remote,
-                store,
-                scheduler,
-                context.threads(),
-                observation,
-                new SkippedTime()));
-  }
-
-  private synchronized RemoteGroup first() {
-    RemoteGroup group = first;
-    if (group == null) {
-      group = open(GroupSettings.idOf(cluster), null);
-      first = group;
+  private Router router(RemoteGroup remote, @Nullable String name) {
+    try (var held = mutex.hold()) {
+      StoreId store =
+          name == null
+              ? new StoreId(GroupSettings.idOf(cluster), known::history)
+              : new StoreId(GroupSettings.groupId(cluster, name), () -> null);
+      return routers.computeIfAbsent(
+          remote,
+          missing ->
+              new Router(
+                  ProcessName.own().label() + " (" + id + ")",
+                  remote,
+                  store,
+                  scheduler,
+                  context.threads(),
+                  observation,
+                  new SkippedTime()));
     }
-    return group;
   }
 
-  private synchronized RemoteGroup additional(String name) {
-    RemoteGroup unused = first(); // it tells the nodes
-    UUID group = GroupSettings.groupId(cluster, name);
-    return additional.computeIfAbsent(name, missing -> open(group, group));
+  private RemoteGroup first() {
+    try (var held = mutex.hold()) {
+      RemoteGroup group = first;
+      if (group == null) {
+        group = open(GroupSettings.idOf(cluster), null);
+        first = group;
+      }
+      return group;
+    }
+  }
+
+  private RemoteGroup additional(String name) {
+    try (var held = mutex.hold()) {
+      RemoteGroup unused = first(); // it tells the nodes
+      UUID group = GroupSettings.groupId(cluster, name);
+      return additional.computeIfAbsent(name, missing -> open(group, group));
+    }
   }
 
   private RemoteGroup open(UUID group, @Nullable UUID address) {
@@ -458,7 +468,7 @@ public final class RemoteCluster implements AutoCloseable {
     if (followed != null && !closed) {
       followed.finishCommits();
     }
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (closed) {
         return;
       }

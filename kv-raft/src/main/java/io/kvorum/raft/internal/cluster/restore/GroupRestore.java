@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Lineage;
@@ -32,7 +33,7 @@ public final class GroupRestore {
   private final Replicas replicas;
   private final Sharding sharding;
   private final PlacementControl control;
-  private final Object restoring = new Object(); // taken before a change of the replicas
+  private final Mutex restoring = new Mutex(); // taken before a change of the replicas
 
   public GroupRestore(Replicas replicas, Sharding sharding, PlacementControl control) {
     this.first = replicas.first();
@@ -59,7 +60,7 @@ public final class GroupRestore {
         .level()
         .raise(
             FeatureLevel.FLOOR, context.scheduler().deadline(context.settings().requestTimeout()));
-    synchronized (restoring) {
+    try (var held = restoring.hold()) {
       try {
         Commit last =
             restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));

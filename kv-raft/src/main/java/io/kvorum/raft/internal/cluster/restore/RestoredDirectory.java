@@ -29,7 +29,6 @@ import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -211,11 +210,7 @@ public final class RestoredDirectory {
   private void clear(DirectoryLock lock, Throwable failure) {
     try {
       for (Path entry : content().stream().filter(file -> !file.endsWith("LOCK")).toList()) {
-        try (Stream<Path> files = Files.walk(entry)) {
-          for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-            Files.delete(file);
-          }
-        }
+        DurableFiles.deleteTree(entry);
       }
       lock.deleteFile(); // last: without it, a start would take the rest for whole
     } catch (IOException e) {

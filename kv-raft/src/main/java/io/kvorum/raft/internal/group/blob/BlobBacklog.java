@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.wire.Blob;
 import java.time.Duration;
 import java.util.HashSet;
@@ -28,8 +29,9 @@ public final class BlobBacklog {
   private final LongSupplier applied;
   private final Supplier<Set<String>> others;
   private final LongSupplier nanoTime;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this.
+  // Guarded by mutex.
   private final Set<Blob> wanted = new LinkedHashSet<>();
   private final Set<Blob> lost = new HashSet<>();
   private Set<String> asked = Set.of();
@@ -58,25 +60,31 @@ public final class BlobBacklog {
    * lacked any for longer than the grace. A replica often gets the newest blobs after their
    * references.
    */
-  public synchronized boolean isDone(long index, Duration grace) {
-    return heldIndex >= index
-        && (wanted.isEmpty() || nanoTime.getAsLong() - wantedSinceNanos < grace.toNanos());
+  public boolean isDone(long index, Duration grace) {
+    try (var held = mutex.hold()) {
+      return heldIndex >= index
+          && (wanted.isEmpty() || nanoTime.getAsLong() - wantedSinceNanos < grace.toNanos());
+    }
   }
 
   /** The number of blobs that the newest pass has still to fetch. */
-  public synchronized int wanted() {
-    return wanted.size();
+  public int wanted() {
+    try (var held = mutex.hold()) {
+      return wanted.size();
+    }
   }
 
   /** The number of blobs that no member holds. */
-  public synchronized int lost() {
-    return lost.size();
+  public int lost() {
+    try (var held = mutex.hold()) {
+      return lost.size();
+    }
   }
 
   /** Removes the blobs that the current members do not hold. */
   public void dropLost(Set<Blob> blobs) {
     Set<String> members = others.get();
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (members.equals(asked)) {
         blobs.removeAll(lost);
       }
@@ -84,19 +92,25 @@ public final class BlobBacklog {
   }
 
   /** Notes that the blobs up to a log index are waited for; returns whether that index is new. */
-  public synchronized boolean await(long index) {
-    boolean isNews = index > Math.max(awaitedIndex, heldIndex);
-    awaitedIndex = Math.max(awaitedIndex, index);
-    return isNews;
+  public boolean await(long index) {
+    try (var held = mutex.hold()) {
+      boolean isNews = index > Math.max(awaitedIndex, heldIndex);
+      awaitedIndex = Math.max(awaitedIndex, index);
+      return isNews;
+    }
   }
 
-  synchronized boolean isAwaited() {
-    return awaitedIndex > heldIndex;
+  boolean isAwaited() {
+    try (var held = mutex.hold()) {
+      return awaitedIndex > heldIndex;
+    }
   }
 
   /** The store referred to no blob at this log index, so no pass is needed. */
-  public synchronized void noneAt(long index) {
-    heldIndex = Math.max(heldIndex, index);
+  public void noneAt(long index) {
+    try (var held = mutex.hold()) {
+      heldIndex = Math.max(heldIndex, index);
+    }
   }
 
   /**
@@ -109,7 +123,7 @@ public final class BlobBacklog {
     long index = applied.getAsLong();
     Set<String> members = others.get();
     Set<Blob> missing = search.get();
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       passIndex = index;
       lost.retainAll(members.equals(asked) ? missing : Set.of());
       asked = members;
@@ -125,14 +139,16 @@ public final class BlobBacklog {
   }
 
   /** Records that a blob of this pass is now here, or is lost. */
-  synchronized void settle(Blob blob, boolean isHere) {
-    wanted.remove(blob);
-    if (isHere) {
-      lost.remove(blob);
-    } else {
-      lost.add(blob);
+  void settle(Blob blob, boolean isHere) {
+    try (var held = mutex.hold()) {
+      wanted.remove(blob);
+      if (isHere) {
+        lost.remove(blob);
+      } else {
+        lost.add(blob);
+      }
+      endIfDone();
     }
-    endIfDone();
   }
 
   private void endIfDone() {

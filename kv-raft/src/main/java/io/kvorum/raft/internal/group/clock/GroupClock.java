@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.clock;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.time.SkippedTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,7 +48,9 @@ public final class GroupClock {
   /** Where the log was when the log was found ahead of the clocks; null while it is not. */
   private volatile @Nullable Reading logAhead;
 
-  // guarded by this
+  private final Mutex mutex = new Mutex();
+
+  // guarded by mutex
   private final Map<String, Reading> others = new HashMap<>();
   private @Nullable Reading pending;
   private boolean isOff;
@@ -111,24 +114,26 @@ public final class GroupClock {
    * because a clock was wrong before, the log can only wait for them; but its time must not stand
    * still, or nothing would expire.
    */
-  public synchronized void logIsAt(long logMillis) {
-    long millis = logMillis - skippedMillis();
-    long now = nanoTime.getAsLong();
-    long time = clocksAt(now);
-    Reading log = logAhead;
-    if (log != null && time >= log.slowedAt(now)) {
-      logAhead = null;
-      LOG.info(
-          "{}: log time is back in sync with the system clocks; values and locks expire on time"
-              + " again",
-          self);
-    } else if (millis - time > TOLERANCE_MILLIS && (log == null || millis > log.slowedAt(now))) {
-      logAhead = new Reading(millis, now, 0);
-      if (log == null) {
-        LOG.warn(
-            "{}: the time of the log is {} s ahead of the clocks, because a host's clock was wrong earlier. It now advances at half speed until the clocks catch up, so values and locks take twice as long to expire",
-            self,
-            (millis - time) / 1_000);
+  public void logIsAt(long logMillis) {
+    try (var held = mutex.hold()) {
+      long millis = logMillis - skippedMillis();
+      long now = nanoTime.getAsLong();
+      long time = clocksAt(now);
+      Reading log = logAhead;
+      if (log != null && time >= log.slowedAt(now)) {
+        logAhead = null;
+        LOG.info(
+            "{}: log time is back in sync with the system clocks; values and locks expire on time"
+                + " again",
+            self);
+      } else if (millis - time > TOLERANCE_MILLIS && (log == null || millis > log.slowedAt(now))) {
+        logAhead = new Reading(millis, now, 0);
+        if (log == null) {
+          LOG.warn(
+              "{}: the time of the log is {} s ahead of the clocks, because a host's clock was wrong earlier. It now advances at half speed until the clocks catch up, so values and locks take twice as long to expire",
+              self,
+              (millis - time) / 1_000);
+        }
       }
     }
   }
@@ -139,11 +144,13 @@ public final class GroupClock {
   }
 
   /** Another replica was asked for its clock at that moment, and has just answered. */
-  public synchronized void heard(String replica, long millis, long askedNanos) {
-    long took = nanoTime.getAsLong() - askedNanos;
-    if (took <= SLOW_ANSWER_NANOS || !others.containsKey(replica)) {
-      long doubt = TimeUnit.NANOSECONDS.toMillis(took / 2) + 1;
-      others.put(replica, new Reading(millis, askedNanos + took / 2, doubt));
+  public void heard(String replica, long millis, long askedNanos) {
+    try (var held = mutex.hold()) {
+      long took = nanoTime.getAsLong() - askedNanos;
+      if (took <= SLOW_ANSWER_NANOS || !others.containsKey(replica)) {
+        long doubt = TimeUnit.NANOSECONDS.toMillis(took / 2) + 1;
+        others.put(replica, new Reading(millis, askedNanos + took / 2, doubt));
+      }
     }
   }
 
@@ -158,33 +165,38 @@ public final class GroupClock {
    * @param mayStep whether this clock may step ahead by more than the tolerance; if not, the step
    *     stays {@linkplain #pendingStep pending}
    */
-  synchronized void compare(boolean mayStep) {
-    long now = nanoTime.getAsLong();
-    long own = epochMillis.getAsLong();
-    long expected = agreed.at(now);
-    others.values().removeIf(reading -> now - reading.nanos() > OLDEST_ANSWER_NANOS);
-    List<Long> clocks = new ArrayList<>(List.of(own));
-    others.values().forEach(reading -> clocks.add(reading.at(now, own)));
-    boolean isAlone = clocks.size() == 1;
-    if (clocks.size() % 2 == 0) {
-      clocks.add(expected);
+  void compare(boolean mayStep) {
+    try (var held = mutex.hold()) {
+      long now = nanoTime.getAsLong();
+      long own = epochMillis.getAsLong();
+      long expected = agreed.at(now);
+      others.values().removeIf(reading -> now - reading.nanos() > OLDEST_ANSWER_NANOS);
+      List<Long> clocks = new ArrayList<>(List.of(own));
+      others.values().forEach(reading -> clocks.add(reading.at(now, own)));
+      boolean isAlone = clocks.size() == 1;
+      if (clocks.size() % 2 == 0) {
+        clocks.add(expected);
+      }
+      clocks.sort(null);
+      long time =
+          isAlone && !mayLead(own, expected, now) ? expected : clocks.get(clocks.size() / 2);
+      boolean isHeldBack = !mayStep && time - expected > TOLERANCE_MILLIS;
+      pending = isHeldBack ? new Reading(time, now, 0) : null;
+      if (isHeldBack) {
+        return;
+      }
+      agreed = new Reading(time, now, 0);
+      tell(own - time, now, isAlone);
     }
-    clocks.sort(null);
-    long time = isAlone && !mayLead(own, expected, now) ? expected : clocks.get(clocks.size() / 2);
-    boolean isHeldBack = !mayStep && time - expected > TOLERANCE_MILLIS;
-    pending = isHeldBack ? new Reading(time, now, 0) : null;
-    if (isHeldBack) {
-      return;
-    }
-    agreed = new Reading(time, now, 0);
-    tell(own - time, now, isAlone);
   }
 
   /** The time that this clock would tell now, if the last comparison has held a step back. */
-  public synchronized OptionalLong pendingStep() {
-    return pending == null
-        ? OptionalLong.empty()
-        : OptionalLong.of(pending.at(nanoTime.getAsLong()) + skippedMillis());
+  public OptionalLong pendingStep() {
+    try (var held = mutex.hold()) {
+      return pending == null
+          ? OptionalLong.empty()
+          : OptionalLong.of(pending.at(nanoTime.getAsLong()) + skippedMillis());
+    }
   }
 
   /* Whether an unconfirmed clock is followed. */

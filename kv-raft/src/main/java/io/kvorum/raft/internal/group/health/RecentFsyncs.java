@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.Optional;
@@ -27,8 +28,9 @@ public final class RecentFsyncs {
 
   private final String replica;
   private final Ticker ticker;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this. The newest fsyncs, in a ring.
+  // Guarded by mutex. The newest fsyncs, in a ring.
   private final long[] ends = new long[KEPT];
   private final long[] durations = new long[KEPT];
   private long count;
@@ -41,34 +43,38 @@ public final class RecentFsyncs {
   }
 
   /** An fsync has ended. */
-  public synchronized void add(long nanos) {
-    long now = ticker.nanos();
-    int slot = (int) (count++ % KEPT);
-    ends[slot] = now;
-    durations[slot] = nanos;
-    if (nanos >= SLOW_NANOS && now - warningDue >= 0) {
-      slowMedian()
-          .ifPresent(
-              median -> {
-                warningDue = now + WARNING_NANOS;
-                LOG.warn(
-                    "{}: the disk is slow: an fsync of the log takes {} ms",
-                    replica,
-                    median.toMillis());
-              });
+  public void add(long nanos) {
+    try (var held = mutex.hold()) {
+      long now = ticker.nanos();
+      int slot = (int) (count++ % KEPT);
+      ends[slot] = now;
+      durations[slot] = nanos;
+      if (nanos >= SLOW_NANOS && now - warningDue >= 0) {
+        slowMedian()
+            .ifPresent(
+                median -> {
+                  warningDue = now + WARNING_NANOS;
+                  LOG.warn(
+                      "{}: the disk is slow: an fsync of the log takes {} ms",
+                      replica,
+                      median.toMillis());
+                });
+      }
     }
   }
 
   /** The median of the last fsyncs within a minute; empty unless it is 100 ms or more. */
-  public synchronized Optional<Duration> slowMedian() {
-    long now = ticker.nanos();
-    long[] recent =
-        IntStream.range(0, (int) Math.min(count, KEPT))
-            .filter(slot -> now - ends[slot] <= RECENT_NANOS)
-            .mapToLong(slot -> durations[slot])
-            .sorted()
-            .toArray();
-    long median = recent.length < ENOUGH ? 0 : recent[(recent.length - 1) / 2];
-    return median < SLOW_NANOS ? Optional.empty() : Optional.of(Duration.ofNanos(median));
+  public Optional<Duration> slowMedian() {
+    try (var held = mutex.hold()) {
+      long now = ticker.nanos();
+      long[] recent =
+          IntStream.range(0, (int) Math.min(count, KEPT))
+              .filter(slot -> now - ends[slot] <= RECENT_NANOS)
+              .mapToLong(slot -> durations[slot])
+              .sorted()
+              .toArray();
+      long median = recent.length < ENOUGH ? 0 : recent[(recent.length - 1) / 2];
+      return median < SLOW_NANOS ? Optional.empty() : Optional.of(Duration.ofNanos(median));
+    }
   }
 }

@@ -242,15 +242,15 @@ public final class ReadLeaseGrants implements CommitLimit {
    * that answer return their leases at once.
    */
   public <T> CompletableFuture<T> withoutLeases(Supplier<CompletableFuture<T>> removal) {
-    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    CompletableFuture<Boolean> ended;
     Set<String> holders;
     synchronized (this) {
       removals++;
       Office office = current;
       holders = office == null ? Set.of() : office.holders.holders();
-      if (holders.isEmpty()) {
-        ended.complete(true);
-      } else {
+      ended =
+          holders.isEmpty() ? CompletableFuture.completedFuture(true) : new CompletableFuture<>();
+      if (!holders.isEmpty()) {
         awaitNoLeases.add(ended);
       }
     }

@@ -50,12 +50,10 @@ public final class ThresholdWaiters<V> {
     CompletableFuture<V> future = new CompletableFuture<>();
     synchronized (this) {
       if (mark.applyAsLong(value) >= least) {
-        future.complete(value);
-        return future;
+        return CompletableFuture.completedFuture(value);
       }
       if (stopped != null) {
-        future.completeExceptionally(stopped.get());
-        return future;
+        return CompletableFuture.failedFuture(stopped.get());
       }
       waiting.computeIfAbsent(least, i -> new LinkedHashSet<>()).add(future);
     }

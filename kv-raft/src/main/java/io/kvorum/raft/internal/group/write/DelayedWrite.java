@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.write;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.concurrent.CompletableFuture;
@@ -13,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class DelayedWrite implements PendingWrite {
 
   private final CompletableFuture<Reply> reply = new CompletableFuture<>();
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private @Nullable PendingWrite submitted;
   private @Nullable CompletableFuture<Boolean> callInDoubt;
 
@@ -34,22 +36,26 @@ final class DelayedWrite implements PendingWrite {
                 });
   }
 
-  private synchronized CompletableFuture<Reply> submit(Supplier<PendingWrite> submit) {
-    if (reply.isDone()) {
-      return reply;
+  private CompletableFuture<Reply> submit(Supplier<PendingWrite> submit) {
+    try (var held = mutex.hold()) {
+      if (reply.isDone()) {
+        return reply;
+      }
+      submitted = submit.get();
+      if (callInDoubt != null) {
+        submitted.keepOutcome(callInDoubt);
+      }
+      return submitted.reply();
     }
-    submitted = submit.get();
-    if (callInDoubt != null) {
-      submitted.keepOutcome(callInDoubt);
-    }
-    return submitted.reply();
   }
 
   @Override
-  public synchronized void keepOutcome(CompletableFuture<Boolean> inDoubt) {
-    callInDoubt = inDoubt;
-    if (submitted != null) {
-      submitted.keepOutcome(inDoubt);
+  public void keepOutcome(CompletableFuture<Boolean> inDoubt) {
+    try (var held = mutex.hold()) {
+      callInDoubt = inDoubt;
+      if (submitted != null) {
+        submitted.keepOutcome(inDoubt);
+      }
     }
   }
 
@@ -59,14 +65,16 @@ final class DelayedWrite implements PendingWrite {
   }
 
   @Override
-  public synchronized KvException giveUp(String why, @Nullable Throwable cause) {
-    if (submitted != null) {
-      return submitted.giveUp(why, cause);
+  public KvException giveUp(String why, @Nullable Throwable cause) {
+    try (var held = mutex.hold()) {
+      if (submitted != null) {
+        return submitted.giveUp(why, cause);
+      }
+      KvException end =
+          new UnavailableException(
+              why + "; the write was not proposed to the group, so nothing was written", cause);
+      reply.completeExceptionally(end);
+      return end;
     }
-    KvException end =
-        new UnavailableException(
-            why + "; the write was not proposed to the group, so nothing was written", cause);
-    reply.completeExceptionally(end);
-    return end;
   }
 }

@@ -5,8 +5,11 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
@@ -146,6 +149,10 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
       return leases;
     }
 
+    private synchronized List<PeerStream> streams() {
+      return Stream.of(quick, work, writes, brief, bulk, leases).filter(Objects::nonNull).toList();
+    }
+
     @Override
     public void fail(Throwable why) {
       dialling.ended(address, tls != null, why);
@@ -154,18 +161,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
 
     @Override
     public void close(Throwable why) {
-      quick.end(why);
-      work.end(why);
-      writes.end(why);
-      brief.end(why);
-      synchronized (this) {
-        if (bulk != null) {
-          bulk.end(why);
-        }
-        if (leases != null) {
-          leases.end(why);
-        }
-      }
+      streams().forEach(stream -> stream.end(why));
       channel.shutdownNow(); // last: it ends them with a reason of its own
     }
   }

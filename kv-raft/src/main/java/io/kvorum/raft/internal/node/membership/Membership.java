@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
@@ -65,7 +66,8 @@ public final class Membership {
   private final boolean keepsLearners;
   private final BiPredicate<String, String> hasGreeted;
   private final Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval;
-  private @Nullable Addition addition; // the newest; guarded by this
+  private final Mutex mutex = new Mutex();
+  private @Nullable Addition addition; // the newest; guarded by mutex
 
   private record Addition(Newcomer learner, CompletableFuture<Void> end) {}
 
@@ -257,8 +259,10 @@ public final class Membership {
     }
   }
 
-  private synchronized @Nullable Addition newestAddition() {
-    return addition;
+  private @Nullable Addition newestAddition() {
+    try (var held = mutex.hold()) {
+      return addition;
+    }
   }
 
   private CompletableFuture<Void> addHere(PeerRequest.AddMember add, AuditEvent event) {
@@ -295,36 +299,38 @@ public final class Membership {
   }
 
   /* A learner is added at once. A new voter may need hours, and asks again meanwhile. */
-  private synchronized CompletableFuture<Void> takeIn(
+  private CompletableFuture<Void> takeIn(
       Newcomer learner, SortedMap<String, String> from, boolean asLearner, AuditEvent event) {
-    if (addition != null && !addition.end().isDone()) {
-      if (addition.learner().equals(learner)) {
-        return addition.end();
+    try (var held = mutex.hold()) {
+      if (addition != null && !addition.end().isDone()) {
+        if (addition.learner().equals(learner)) {
+          return addition.end();
+        }
+        scheduler.later(0, this::abandonDeadNewcomer);
+        return refused(
+            RaftGroup.CHANGE_UNDER_WAY
+                + ": "
+                + addition.learner().id()
+                + " is being taken in as a new member");
       }
-      scheduler.later(0, this::abandonDeadNewcomer);
-      return refused(
-          RaftGroup.CHANGE_UNDER_WAY
-              + ": "
-              + addition.learner().id()
-              + " is being taken in as a new member");
+      CompletableFuture<Void> end;
+      if (asLearner) {
+        end =
+            members
+                .change(from, from, learners -> learners.put(learner.id(), learner.address()))
+                .handle(this::settled);
+      } else if (members.learners().containsKey(learner.id())) {
+        end =
+            dropLearner(learner.id())
+                .thenComposeAsync(
+                    nothing -> addVoter(learner, from), task -> scheduler.later(0, task));
+      } else {
+        end = addVoter(learner, from);
+      }
+      addition =
+          new Addition(learner, audited(end, event.with("role", asLearner ? "learner" : "voter")));
+      return addition.end();
     }
-    CompletableFuture<Void> end;
-    if (asLearner) {
-      end =
-          members
-              .change(from, from, learners -> learners.put(learner.id(), learner.address()))
-              .handle(this::settled);
-    } else if (members.learners().containsKey(learner.id())) {
-      end =
-          dropLearner(learner.id())
-              .thenComposeAsync(
-                  nothing -> addVoter(learner, from), task -> scheduler.later(0, task));
-    } else {
-      end = addVoter(learner, from);
-    }
-    addition =
-        new Addition(learner, audited(end, event.with("role", asLearner ? "learner" : "voter")));
-    return addition.end();
   }
 
   private CompletableFuture<Void> dropLearner(String id) {

@@ -131,7 +131,7 @@ public final class Founding {
       return Optional.empty();
     }
     if (reading != null && reading.isDone()) {
-      last = Blocking.join(reading);
+      last = reading.getNow(last);
       reading = null;
     }
     if (reading == null && nextRead.hasPassed()) {

@@ -7,6 +7,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.PreparedLimit;
@@ -101,8 +102,9 @@ final class TwoPhaseCommit {
   private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
   private final CompletableFuture<Boolean> inDoubt = new CompletableFuture<>();
   private volatile long coordinatorsTs; // when it was prepared there; 0: it is not
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private @Nullable PendingWrite decision;
   private boolean givenUp;
 
@@ -341,7 +343,7 @@ final class TwoPhaseCommit {
               if (reply.outcomes().get(0) instanceof Outcome.Committed committed) {
                 return tellParticipants(new Commit(committed.commitTs(), reply.position()));
               }
-              synchronized (this) {
+              try (var held = mutex.hold()) {
                 decision = null;
               }
               return awaitLocks(List.of(refusal(coordinator, reply)), retries)
@@ -349,23 +351,25 @@ final class TwoPhaseCommit {
             });
   }
 
-  private synchronized CompletableFuture<Reply> sendDecision() {
-    if (givenUp) {
-      return CompletableFuture.failedFuture(
-          new UnavailableException(
-              "the transaction was abandoned because the caller is no longer waiting for it",
-              null));
-    }
-    try {
-      Request request =
-          coordinatorsTs == 0
-              ? prepareOf(coordinator, decideBefore())
-              : new Request.Decide(id, decideBefore());
-      decision = coordinator.writes().carryOut(request, deadline);
-      decision.keepOutcome(inDoubt);
-      return decision.reply();
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
+  private CompletableFuture<Reply> sendDecision() {
+    try (var held = mutex.hold()) {
+      if (givenUp) {
+        return CompletableFuture.failedFuture(
+            new UnavailableException(
+                "the transaction was abandoned because the caller is no longer waiting for it",
+                null));
+      }
+      try {
+        Request request =
+            coordinatorsTs == 0
+                ? prepareOf(coordinator, decideBefore())
+                : new Request.Decide(id, decideBefore());
+        decision = coordinator.writes().carryOut(request, deadline);
+        decision.keepOutcome(inDoubt);
+        return decision.reply();
+      } catch (RuntimeException e) {
+        return CompletableFuture.failedFuture(e);
+      }
     }
   }
 
@@ -477,15 +481,17 @@ final class TwoPhaseCommit {
         CompletionCause.of(error));
   }
 
-  private synchronized KvException giveUp(String why, @Nullable Throwable cause) {
-    givenUp = true;
-    KvException end =
-        decision == null
-            ? new UnavailableException(why + "; nothing was written", cause)
-            : decision.giveUp(why, cause);
-    inDoubt.complete(end instanceof OutcomeUnknownException);
-    return end instanceof OutcomeUnknownException unknown
-        ? GroupIds.ofAll(unknown, coordinator)
-        : end;
+  private KvException giveUp(String why, @Nullable Throwable cause) {
+    try (var held = mutex.hold()) {
+      givenUp = true;
+      KvException end =
+          decision == null
+              ? new UnavailableException(why + "; nothing was written", cause)
+              : decision.giveUp(why, cause);
+      inDoubt.complete(end instanceof OutcomeUnknownException);
+      return end instanceof OutcomeUnknownException unknown
+          ? GroupIds.ofAll(unknown, coordinator)
+          : end;
+    }
   }
 }

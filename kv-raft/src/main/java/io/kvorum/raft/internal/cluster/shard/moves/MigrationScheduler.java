@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
@@ -91,8 +92,9 @@ public final class MigrationScheduler {
   private final Map<Integer, Long> oldest = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
+  private final Mutex mutex = new Mutex();
 
-  // Guarded by this. A job is known by its subject: a wish, the keys of a piece, or a group.
+  // Guarded by mutex. A job is known by its subject: a wish, the keys of a piece, or a group.
   private final Map<Object, List<String>> running = new HashMap<>(); // with its groups
   private final Set<Object> backingOff = new HashSet<>();
   private final Map<Object, Integer> failures = new HashMap<>();
@@ -243,31 +245,33 @@ public final class MigrationScheduler {
   }
 
   /** Begins the jobs that can run now, if this node is responsible for them. Never blocks. */
-  public synchronized void dispatch() {
-    if (closed || !catalog.isLedHere()) {
-      return;
-    }
-    RouteTable table = shards.table();
-    untidy.retainAll(table.groups());
-    if (table.wanted().isEmpty() && table.pieces().isEmpty()) {
-      failures.clear();
-    }
-    for (Piece piece : table.pieces()) { // first: its keys may be closed to writes
-      start(
-          piece.keys(),
-          List.of(table.nameOf(piece.from()), table.nameOf(piece.to())),
-          () -> recall(piece));
-    }
-    untidy.forEach(group -> start(group, List.of(group), () -> tidy(group)));
-    for (Wanted wish : table.wanted()) {
-      if (!table.isOnTheWay(wish.keys()) && !isJustSharded(table)) {
-        String to = table.nameOf(wish.to());
-        table.parts(wish.keys()).stream()
-            .filter(part -> !part.group().equals(to))
-            .findFirst()
-            .ifPresentOrElse(
-                part -> start(wish, List.of(part.group(), to), () -> carryOver(wish, part, to)),
-                () -> start(wish, List.of(), () -> fulfil(wish)));
+  public void dispatch() {
+    try (var held = mutex.hold()) {
+      if (closed || !catalog.isLedHere()) {
+        return;
+      }
+      RouteTable table = shards.table();
+      untidy.retainAll(table.groups());
+      if (table.wanted().isEmpty() && table.pieces().isEmpty()) {
+        failures.clear();
+      }
+      for (Piece piece : table.pieces()) { // first: its keys may be closed to writes
+        start(
+            piece.keys(),
+            List.of(table.nameOf(piece.from()), table.nameOf(piece.to())),
+            () -> recall(piece));
+      }
+      untidy.forEach(group -> start(group, List.of(group), () -> tidy(group)));
+      for (Wanted wish : table.wanted()) {
+        if (!table.isOnTheWay(wish.keys()) && !isJustSharded(table)) {
+          String to = table.nameOf(wish.to());
+          table.parts(wish.keys()).stream()
+              .filter(part -> !part.group().equals(to))
+              .findFirst()
+              .ifPresentOrElse(
+                  part -> start(wish, List.of(part.group(), to), () -> carryOver(wish, part, to)),
+                  () -> start(wish, List.of(), () -> fulfil(wish)));
+        }
       }
     }
   }
@@ -278,7 +282,7 @@ public final class MigrationScheduler {
     return table.hasFirst() && Math.abs(age) < NOTICE_MILLIS;
   }
 
-  /* Guarded by this. */
+  /* Guarded by mutex. */
   private void start(Object subject, List<String> groups, Runnable job) {
     if (running.size() < MAX_JOBS
         && !running.containsKey(subject)
@@ -320,23 +324,27 @@ public final class MigrationScheduler {
     }
   }
 
-  private synchronized void ended(Object subject, boolean isDone) {
-    running.remove(subject);
-    if (isDone) {
-      failures.remove(subject);
-    } else {
-      backingOff.add(subject);
-      int retries = failures.merge(subject, 1, Integer::sum) - 1;
-      shards
-          .scheduler()
-          .later(shards.scheduler().backoffNanos(BACKOFF, retries), () -> retry(subject));
+  private void ended(Object subject, boolean isDone) {
+    try (var held = mutex.hold()) {
+      running.remove(subject);
+      if (isDone) {
+        failures.remove(subject);
+      } else {
+        backingOff.add(subject);
+        int retries = failures.merge(subject, 1, Integer::sum) - 1;
+        shards
+            .scheduler()
+            .later(shards.scheduler().backoffNanos(BACKOFF, retries), () -> retry(subject));
+      }
+      dispatch();
     }
-    dispatch();
   }
 
-  private synchronized void retry(Object subject) {
-    backingOff.remove(subject);
-    dispatch();
+  private void retry(Object subject) {
+    try (var held = mutex.hold()) {
+      backingOff.remove(subject);
+      dispatch();
+    }
   }
 
   private void fulfil(Wanted wish) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.call.Mutex;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,8 +25,9 @@ public final class RouteCopy implements AutoCloseable {
 
   private final Path folder;
   private final Function<Path, ? extends MvccStore> opener;
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private @Nullable MvccStore store; // null until there are routes
   private boolean closed;
 
@@ -38,49 +40,57 @@ public final class RouteCopy implements AutoCloseable {
     this.opener = opener;
   }
 
-  private synchronized MvccStore open() {
-    MvccStore known = store;
-    if (known == null) {
-      known = opener.apply(folder);
-      store = known;
+  private MvccStore open() {
+    try (var held = mutex.hold()) {
+      MvccStore known = store;
+      if (known == null) {
+        known = opener.apply(folder);
+        store = known;
+      }
+      return known;
     }
-    return known;
   }
 
   /** The version that was saved last; empty if none was. */
-  synchronized Optional<RouteTable> load() {
-    if (store == null && !Files.isDirectory(folder)) {
-      return Optional.empty();
+  Optional<RouteTable> load() {
+    try (var held = mutex.hold()) {
+      if (store == null && !Files.isDirectory(folder)) {
+        return Optional.empty();
+      }
+      MvccStore known = open();
+      byte[] content = known.get(KEY);
+      return content == null
+          ? Optional.empty()
+          : Optional.of(RouteFormat.decode(known.lastCommitTs(), content));
     }
-    MvccStore known = open();
-    byte[] content = known.get(KEY);
-    return content == null
-        ? Optional.empty()
-        : Optional.of(RouteFormat.decode(known.lastCommitTs(), content));
   }
 
   /** Saves a version, if it is newer; the version is its timestamp. */
-  synchronized void save(RouteTable table) {
-    if (closed) {
-      return; // the next start saves it
-    }
-    MvccStore known = open();
-    if (table.version() > known.lastCommitTs()) {
-      known.applyMutations(
-          List.of(Mutation.put(KEY, RouteFormat.encode(table))),
-          List.of(),
-          known.lastCommitTs(),
-          table.version());
+  void save(RouteTable table) {
+    try (var held = mutex.hold()) {
+      if (closed) {
+        return; // the next start saves it
+      }
+      MvccStore known = open();
+      if (table.version() > known.lastCommitTs()) {
+        known.applyMutations(
+            List.of(Mutation.put(KEY, RouteFormat.encode(table))),
+            List.of(),
+            known.lastCommitTs(),
+            table.version());
+      }
     }
   }
 
   @Override
-  public synchronized void close() {
-    MvccStore known = store;
-    closed = true;
-    store = null;
-    if (known != null) {
-      known.close();
+  public void close() {
+    try (var held = mutex.hold()) {
+      MvccStore known = store;
+      closed = true;
+      store = null;
+      if (known != null) {
+        known.close();
+      }
     }
   }
 }
