@@ -52,8 +52,8 @@ public sealed interface ReadOptions {
    * <p>This read makes assumptions that {@link #linearizable()} does not need. The monotonic clocks
    * of two hosts differ in rate by less than a quarter, and keep running while a process is paused.
    * The wall clock of a suspended host counts the suspend. No replica is restarted with a shorter
-   * election timeout before the longer timeout has passed. All replicas run 0.4 or later. If one of
-   * these assumptions fails, a read may miss writes that another node has just acknowledged.
+   * election timeout before the longer timeout has passed. If one of these assumptions fails, a
+   * read may miss writes that another node has just acknowledged.
    */
   static ReadOptions lease() {
     return Lease.INSTANCE;

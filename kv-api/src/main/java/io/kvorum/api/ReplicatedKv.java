@@ -140,8 +140,7 @@ public interface ReplicatedKv {
    * 64 KiB; or {@code expireAfter} renews more than 64 KiB. Concurrent adds do not starve an {@code
    * add}, {@code min}, {@code max} or {@code expireAfter} there either. Such a write reads its
    * numbers after the commit, one key at a time, and throws {@link OutcomeUnknownException} if that
-   * fails. With more than 1,024 updates, or below feature level 3, it reads its keys first and may
-   * conflict.
+   * fails. With more than 1,024 updates, it reads its keys first and may conflict.
    *
    * <p>After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether the write was
    * applied, but not the numbers that resulted.

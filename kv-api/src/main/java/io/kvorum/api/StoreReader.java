@@ -84,12 +84,12 @@ public interface StoreReader {
   }
 
   /**
-   * Answers one step of a query; null if the store is a member of an earlier release.
+   * Answers one step of a query.
    *
    * @param hasTime see {@link KeyQuery#run}
    * @hidden
    */
-  default KeyQuery.@Nullable Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+  default KeyQuery.Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
     return query.run(new KeySource.OfCursors(this, ts), hasTime);
   }
 

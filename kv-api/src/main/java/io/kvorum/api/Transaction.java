@@ -29,9 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A call that would exceed a limit (keys, bytes) throws {@link InvalidArgumentException}, which
  * names the limit, and changes nothing. The number of scans has no limit of its own. Beyond 1,024
- * in a group (64 below feature level 4), the closest ranges are checked as one, so a write between
- * them is a conflict too. The commit is refused only if they cannot be merged into that many ranges
- * of 100,000 keys each.
+ * in a group, the closest ranges are checked as one, so a write between them is a conflict too. The
+ * commit is refused only if they cannot be merged into that many ranges of 100,000 keys each.
  *
  * <pre>{@code
  * boolean claimed =

@@ -356,10 +356,9 @@ public final class Recovery implements AutoCloseable {
    * The group keeps its name and its routes. After a crash in the middle, it starts only after this
    * call is repeated.
    *
-   * <p>If the group has routes and the cluster has feature level 3, the other nodes set their old
-   * replicas aside once this node runs again. Otherwise delete them before these nodes {@link
-   * KvGroups#join join} the group. Old replicas never mix with the new ones, but a majority of them
-   * would serve the old data.
+   * <p>If the group has routes, the other nodes set their old replicas aside once this node runs
+   * again. Otherwise delete them before these nodes {@link KvGroups#join join} the group. Old
+   * replicas never mix with the new ones, but a majority of them would serve the old data.
    *
    * @throws InvalidArgumentException unless this was opened by {@link #open(Path, String)}
    */

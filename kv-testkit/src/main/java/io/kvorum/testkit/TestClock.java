@@ -53,7 +53,7 @@ public final class TestClock {
   /** An expiry may lie within a millisecond, and the log's clock counts whole milliseconds. */
   private static final Duration MARGIN = Duration.ofMillis(2);
 
-  /** How long a step waits for a subscriber , which a test may hold back. */
+  /** How long a step waits for a subscriber, which a test may hold back. */
   private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
   private static final byte[] ANY_KEY = "kvorum.clock".getBytes(UTF_8);

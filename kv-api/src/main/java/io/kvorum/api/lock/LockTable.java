@@ -17,7 +17,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. This is the protocol of release 0.2, whose holders may run beside ours.
+ * Implementation notes. These locks run as transactions, on the keys that the state machine uses too.
  *
  * A busy queue leaves many deleted keys behind, which the store keeps for its retention. So a seat
  * remembers where its queue begins. That is safe: a claim that queues has read all seats as taken,

@@ -23,9 +23,8 @@
  * <p>The state machine writes the keys under {@code kvorum.lock/} and the announced keys, and
  * deletes them with their lease. Where the state machine cannot do so, the lease writes the same
  * keys in transactions, each with a time to live, and hands them to the state machine as soon as it
- * can. This happens while a member runs release 0.2, while the keys of locks lie in several groups,
- * for the entries of a guarded map, and on other implementations of {@link
- * io.kvorum.api.ReplicatedKv}.
+ * can. This happens while the keys of locks lie in several groups, for the entries of a guarded
+ * map, and on other implementations of {@link io.kvorum.api.ReplicatedKv}.
  */
 @NullMarked
 package io.kvorum.api.lock;

@@ -59,11 +59,9 @@ public final class StatusCommand implements Callable<Integer> {
     Map<String, String> problems = new LinkedHashMap<>();
     try (AdminClient member = tls.connector().admin(List.of(address), TIMEOUT, group.name())) {
       status = member.status();
-      // Older releases report no history, and lack this call. A failed replica queries no other
-      // node.
-      if (group.name() == null
-          && status.containsKey("history")
-          && "none".equals(status.get("failure"))) {
+      // A failed replica queries no other node.
+      if (group.name() == null && "none".equals(status.get("failure"))) {
+
         status.putAll(cluster(member));
       }
       diagnose(member, status, problems);

@@ -191,7 +191,7 @@ public final class RecoverCommand implements Callable<Integer> {
       recovery.begin();
       out.printf(
           Locale.ROOT,
-          "Done. If the group has no routes, or the cluster is below feature level 3, delete groups/%s in the"
+          "Done. If the group has no routes, delete groups/%s in the"
               + " data directories of the other nodes, while they are stopped.%n"
               + "Start %s as before. Without placement, call groups().join(\"%s\") on each node that is to be a member.%n",
           name,

@@ -4,7 +4,6 @@ package io.kvorum.cli.undo;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KvException;
 import io.kvorum.cli.data.UndoRequest;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
@@ -205,9 +204,7 @@ final class TableUndo {
       }
       writer.write(plan, reversal::checkOwner, key -> rows.isPresent() && !isBackfill(key));
     }
-    if (table.isQueue() && rows.isEmpty()) {
-      checkUnused();
-    }
+
     writer.committed(reversal.open(listener));
   }
 
@@ -252,20 +249,6 @@ final class TableUndo {
     } else if (kept > 0 && (changes > 0 || reversal.changesSchema())) {
       throw needsOverwrite("it has been used since the requested time");
     }
-  }
-
-  /* Producers and workers before 0.7 do not read the schema, so the closure has not kept them out. */
-  private void checkUnused() throws IOException {
-    walk(
-        finding -> {
-          if (finding.verdict().writes() || isNewerData(finding)) {
-            throw new KvException(
-                "the undo failed, because "
-                    + table
-                    + " was used during the undo; stop its producers and workers, and reset it "
-                    + reset);
-          }
-        });
   }
 
   private boolean isBackfill(byte[] key) {

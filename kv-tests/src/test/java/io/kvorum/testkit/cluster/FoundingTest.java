@@ -79,14 +79,6 @@ class FoundingTest {
   }
 
   @Test
-  void noSeedStartsWithASingleVoterAtAHeldLevel() {
-    Stream.of(0, 1, 2)
-        .map(i -> begin(node(i).holdFeatureLevel(2)).thenApply(FoundingTest::voters))
-        .toList()
-        .forEach(voters -> assertThat(voters.join()).isGreaterThanOrEqualTo(2));
-  }
-
-  @Test
   void aFounderTakesNoWriteAloneAlsoAfterARestart() {
     // Seeds that disagree on the number of replicas stay learners.
     List<KvNode> seeds =

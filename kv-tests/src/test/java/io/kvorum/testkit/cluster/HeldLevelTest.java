@@ -50,7 +50,7 @@ final class HeldLevelTest {
   private KvNode start(String id, int hold) {
     KvNode.Builder builder =
         KvNode.builder().dataDir(folder.resolve(id)).peer(id).group(members(IDS));
-    KvNode node = builder.holdFeatureLevel(hold).requestTimeout(PATIENCE).start();
+    KvNode node = builder.founding(true).holdFeatureLevel(hold).requestTimeout(PATIENCE).start();
     nodes.put(id, node);
     return node;
   }

@@ -5,8 +5,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.api.KvException;
-import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
@@ -42,19 +40,11 @@ final class Deployment {
   String cluster = "kvorum";
   final Callers callers = new Callers();
 
-  /** Whether the nodes hold the feature level of the previous release, as during an upgrade. */
-  boolean holdsLevel;
-
-  /** The level that they hold then. */
-  int heldLevel = FeatureLevel.NEWEST - 1;
-
   /** Of 100 starts of a node, how many turn local reads on. */
   int localReadsPercent;
 
   /** By how much the monotonic clock of a node may be slow. */
   int driftPerMille;
-
-  boolean hasRaisedLevel;
 
   private final Kernel kernel = Kernel.current();
   private final @Nullable Deployment copied;
@@ -139,19 +129,13 @@ final class Deployment {
         .checkpointEvery(shape.checkpointEvery())
         .startTimeout(Duration.ofSeconds(20));
     limits.applyTo(node);
-    if (holdsLevel) {
-      node.holdFeatureLevel(heldLevel);
-    }
+
     if (localReadsPercent > 0) {
       node.localReads(kernel.random().nextInt(100) < localReadsPercent);
     }
     return shape.isPlaced()
         ? node.seeds(seeds()).replicas(shape.replicas())
         : node.group(machine.firstMembers());
-  }
-
-  boolean isAtOldLevel() {
-    return holdsLevel && !hasRaisedLevel && heldLevel < Request.FULL_RESERVATION_LEVEL;
   }
 
   String members() {

@@ -33,7 +33,7 @@ enum AccessPath {
   /**
    * What the store has reported about the keys that it has counted.
    *
-   * @param canCount false for a wrapper, and for a member of an earlier release
+   * @param canCount false for a wrapper
    * @param mayBeTorn see {@link RangeReader#mayBeTorn}
    */
   record Report(boolean canCount, Spread spread, boolean hasExpiries, boolean mayBeTorn) {

@@ -63,7 +63,7 @@ record ArchiveTip(
       last = file.isEmpty() ? run.begin() : file.get().read(commands).last();
       if (!Positions.leadsTo(noted, last)) {
         return Optional.empty();
-      } else if (!last.equals(noted)) { // release 0.4 has appended to it
+      } else if (!last.equals(noted)) { // a file to which 0.4 has appended
         last = plan.follow(new Commit(run.end().timestamp(), last), commands).position();
       }
     }

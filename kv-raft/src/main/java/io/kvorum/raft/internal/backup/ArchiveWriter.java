@@ -35,12 +35,12 @@ import java.util.stream.Stream;
  * log.
  *
  * <p>Invariants: (1) the noted end is never beyond the durable entries. (2) Only bytes behind both
- * the noted end and the last whole entry are cut off. (3) Below feature level 3, each file that is
- * begun has version 1. (4) In a bucket, a file begins wherever an earlier writer may have been
- * about to begin one: where that writer's files end, and at each backup. Its delayed request then
- * fails, or is replaced; an empty file in the middle of a longer one would hide the rest of that.
- * (5) In a bucket, each commit writes one new object, and the noted end follows some seconds later.
- * The commits in between belong to the noted history.
+ * the noted end and the last whole entry are cut off. (3) A file of version 1 is never continued.
+ * (4) In a bucket, a file begins wherever an earlier writer may have been about to begin one: where
+ * that writer's files end, and at each backup. Its delayed request then fails, or is replaced; an
+ * empty file in the middle of a longer one would hide the rest of that. (5) In a bucket, each
+ * commit writes one new object, and the noted end follows some seconds later. The commits in
+ * between belong to the noted history.
  */
 final class ArchiveWriter implements AutoCloseable {
 

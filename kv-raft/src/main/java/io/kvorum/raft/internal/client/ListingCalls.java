@@ -173,9 +173,8 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
                   if (pieces.size() == 1 && !isInBody) {
                     GroupReads.Queried found =
                         pieces.get(0).reads().query(query, scope, stateKey, options, deadline);
-                    return found == null
-                        ? null
-                        : new QueryResult(found.answer(), found.timestamp(), found.state(), spread);
+                    return new QueryResult(
+                        found.answer(), found.timestamp(), found.state(), spread);
                   }
                   ReadOptions.At at =
                       new ReadOptions.At(
@@ -217,11 +216,8 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
       Routing routing, KeyQuery query, ReadOptions.At at, Deadline deadline) {
     List<Routing.Piece> pieces = routing.pieces(Ranges.span(query.ranges()), at);
     Routing.Piece first = pieces.get(query.reverse() ? pieces.size() - 1 : 0);
-    Function<KeyQuery, KeyQuery.@Nullable Answer> ask =
-        part -> {
-          GroupReads.Queried found = first.reads().query(part, first.keys(), null, at, deadline);
-          return found == null ? null : found.answer();
-        };
+    Function<KeyQuery, KeyQuery.Answer> ask =
+        part -> first.reads().query(part, first.keys(), null, at, deadline).answer();
     if (query instanceof KeyCount count) {
       return count.stepTo(Ranges.farBound(first.keys(), query.reverse()), ask::apply);
     }

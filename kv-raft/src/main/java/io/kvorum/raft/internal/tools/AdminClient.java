@@ -469,8 +469,8 @@ public final class AdminClient implements AutoCloseable {
   public record Moved(long values, long bytes, boolean ended) {}
 
   /**
-   * Has that replica move the bytes of large values out of the store into files beside it, where
-   * they are since version 0.2; or asks for the progress. Returns at once.
+   * Has that replica move the bytes of large values out of the store into files beside it, for a
+   * store of 0.1; or asks for the progress. Returns at once.
    *
    * @throws KvException if the move has ended early, saying why
    */
@@ -541,8 +541,6 @@ public final class AdminClient implements AutoCloseable {
               response -> {
                 if (response.failure().isPresent()) {
                   return unavailable(response.why() + TlsHint.of(network, response.cause()));
-                } else if (response.isInvalid()) {
-                  return unavailable("it runs version 0.1, which does not report its members");
                 }
                 return response
                     .answer()

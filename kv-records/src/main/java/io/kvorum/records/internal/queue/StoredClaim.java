@@ -7,8 +7,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The value of a claim's key. Earlier releases read only the ticket of another worker's claim, and
- * take it from the first space on.
+ * The value of a claim's key.
  *
  * @param time of the claim, by its worker's clock; null from releases before 0.7
  */

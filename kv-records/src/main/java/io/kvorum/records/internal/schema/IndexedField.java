@@ -39,7 +39,7 @@ public record IndexedField(List<String> path, boolean isLower) {
     return path.contains(Shape.ELEMENTS);
   }
 
-  /** Whether releases before 0.8 can maintain an index on this field. */
+  /** Whether a schema of format 1 can name this field. */
   public boolean isPlain() {
     return !isLower && !hasElements();
   }

@@ -32,7 +32,7 @@ final class ClosingMark {
    * @param command the words after {@code kv} that finish the work after an interruption, if any
    */
   ClosingMark(ReplicatedKv kv, String name, Description.Closure kind, String... command) {
-    // Release 0.6 replaces and removes the owner, but would keep a field of its own.
+    // Stored marks hold the command in this field.
     owner = UUID.randomUUID() + (command.length == 0 ? "" : " " + Json.text(List.of(command)));
     this.kv = kv;
     this.name = name;

@@ -34,7 +34,7 @@ public final class LogObject implements FileAppender {
     if (content.size() > LogFile.HEAD_BYTES) {
       byte[] all = content.toByteArray();
       if (!bucket.add(file.path(), all)) {
-        file.checkEmpty(); // release 0.4 begins each object with its head alone
+        file.checkEmpty(); // 0.4 has stored objects that hold only a head
         bucket.replace(file.path(), all);
       }
     }

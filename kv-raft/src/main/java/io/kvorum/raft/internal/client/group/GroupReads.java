@@ -128,7 +128,7 @@ public class GroupReads {
   }
 
   /** See {@link ListingReads#query}. The group must hold the scope. */
-  public @Nullable Queried query(
+  public Queried query(
       KeyQuery query,
       KeyRange scope,
       byte @Nullable [] stateKey,
@@ -139,7 +139,7 @@ public class GroupReads {
     byte[] state = stateKey == null ? null : now.getAt(stateKey, ts);
     KeyQuery.Answer answer =
         now.queryAt(query, ts, deadline.ticker().lasting(KeyQuery.STEP_MILLIS));
-    return answer == null ? null : new Queried(answer, ts, state);
+    return new Queried(answer, ts, state);
   }
 
   private List<KeyValue> scanAt(Scan scan, long ts, Deadline deadline) {

@@ -149,7 +149,7 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
   }
 
   @Override
-  public @Nullable Queried query(
+  public Queried query(
       KeyQuery query,
       KeyRange scope,
       byte @Nullable [] stateKey,
@@ -164,8 +164,8 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
         deadline);
   }
 
-  /** Sends a query with a scan for no entries. A member of an earlier release answers only that. */
-  static @Nullable Queried query(
+  /** Sends a query with a scan for no entries. */
+  static Queried query(
       Failover members,
       ReadProto.Builder read,
       KeyQuery query,
@@ -179,8 +179,6 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
     ResultProto result = members.await(CallProto.Builder::setScan, read, deadline);
     long ts = members.reached(result.getTimestamp());
     byte[] state = result.getEntriesCount() == 0 ? null : Protos.value(result.getEntries(0));
-    return result.hasQueryAnswer()
-        ? new Queried(QueryProtos.answer(result.getQueryAnswer()), ts, state)
-        : null;
+    return new Queried(QueryProtos.answer(result.getQueryAnswer()), ts, state);
   }
 }

@@ -146,7 +146,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
   }
 
   @Override
-  public KeyQuery.@Nullable Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+  public KeyQuery.Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
     GroupReads.Queried found =
         RemoteReads.query(
             members,
@@ -155,7 +155,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
             Ranges.span(query.ranges()),
             null,
             ofQuestion.get());
-    return found == null ? null : found.answer();
+    return found.answer();
   }
 
   @Override

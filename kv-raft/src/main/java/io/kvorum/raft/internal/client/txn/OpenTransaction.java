@@ -379,11 +379,6 @@ public final class OpenTransaction extends TransactionAttempt {
     return !deferred.isEmpty();
   }
 
-  /** Turns all updates into reads and writes, for a log that cannot apply them. */
-  public void resolveUpdates() {
-    List.copyOf(deferred.keySet()).forEach(this::resolve);
-  }
-
   /** Whether {@link #readTimestamp} was called. */
   public boolean hasExposedTimestamp() {
     return hasExposedTimestamp;
@@ -713,14 +708,14 @@ public final class OpenTransaction extends TransactionAttempt {
     unfinishedScans.add(span);
     KeyCount stored = query.atMost(Math.min(query.limit() - puts, InterpreterLimits.RANGE_KEYS));
     KeyQuery.Answer answer = snapshot.count(stored, ticker.lasting(KeyQuery.STEP_MILLIS));
-    for (int i = 0; answer != null && i < answer.counts().length; i++) {
+    for (int i = 0; i < answer.counts().length; i++) {
       KeyRange passed = query.passed(i, answer);
       remember(new ReadRanges.Range(passed, (int) answer.counts()[i], query.range(i)));
       List<Mutation> last = lastWrites(passed, false).rest();
       answer.counts()[i] +=
           visible(last) - snapshot.countPresent(last.stream().map(Mutation::key).toList());
     }
-    if (answer != null && pending.keysIn(span).isEmpty()) {
+    if (pending.keysIn(span).isEmpty()) {
       counts.keep(query, answer);
     }
     unfinishedScans.remove(span);

@@ -148,12 +148,10 @@ final class SnapshotCache {
   }
 
   /** See {@link StoreReader#queryAt}. */
-  KeyQuery.@Nullable Answer count(KeyCount query, BooleanSupplier hasTime) {
+  KeyQuery.Answer count(KeyCount query, BooleanSupplier hasTime) {
     store.checkDeadline();
     KeyQuery.Answer answer = store.queryAt(query, readTs, hasTime);
-    if (answer != null) {
-      firstExpiry = Math.min(firstExpiry, answer.firstExpiry());
-    }
+    firstExpiry = Math.min(firstExpiry, answer.firstExpiry());
     return answer;
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.admin;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
@@ -201,7 +200,7 @@ public final class RemoteCluster implements AutoCloseable {
                 report.getOrDefault("cluster", ""),
                 new GrpcNetwork(dialling),
                 timeout,
-                Optional.ofNullable(report.get("max_value_bytes")) // release 0.2 does not tell it
+                Optional.ofNullable(report.get("max_value_bytes"))
                     .map(Integer::parseInt)
                     .orElse(NodeSettings.MAX_VALUE_BYTES),
                 REQUESTS_IN_FLIGHT,
@@ -323,14 +322,14 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /**
-   * One group as a store. A command waits until it knows the feature level of the group.
+   * One group as a store. A command waits until it has a report of the group.
    *
    * @param group null: the first group
    */
   public KvClient kv(@Nullable String group) {
     RemoteGroup remote = group == null ? first() : additional(group);
     if (contact != null) {
-      remote.awaitLevel(scheduler.deadline(settings.timeout()));
+      remote.awaitReport(scheduler.deadline(settings.timeout()));
     }
     return (group == null ? routes().router() : router(remote, group)).client(settings.timeout());
   }
@@ -381,11 +380,7 @@ public final class RemoteCluster implements AutoCloseable {
 
   /** The additional groups that have routes, or a replica on the node that a command talks to. */
   public Set<String> hostedGroups() {
-    try {
-      return replica(null).ask(CallProto.newBuilder().setMoment(false)).getFactsMap().keySet();
-    } catch (InvalidArgumentException tooOld) {
-      return Set.of(); // release 0.2 does not tell them
-    }
+    return replica(null).ask(CallProto.newBuilder().setMoment(false)).getFactsMap().keySet();
   }
 
   /** The longest value that is written in one piece. */

@@ -23,7 +23,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -145,28 +144,6 @@ public final class GroupLevel implements KnownLevel {
     this.leader = leader;
     this.raise = raise;
     this.scheduler = scheduler;
-  }
-
-  /** For a replica that raises the level only as the leader. */
-  public GroupLevel(
-      String self,
-      IntSupplier stored,
-      Limit limit,
-      Supplier<Set<String>> others,
-      Peers peers,
-      BooleanSupplier leads,
-      IntFunction<CompletableFuture<?>> raise,
-      Scheduler scheduler) {
-    this(
-        self,
-        FeatureLevel.FLOOR,
-        stored,
-        limit,
-        others,
-        peers,
-        () -> Optional.of(self).filter(id -> leads.getAsBoolean()),
-        raise,
-        scheduler);
   }
 
   /** The level to which this replica lets its group rise, as it tells the other members. */

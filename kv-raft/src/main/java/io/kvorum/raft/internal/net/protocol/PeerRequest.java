@@ -164,7 +164,7 @@ public sealed interface PeerRequest {
     }
   }
 
-  /** Have you caught up, and are you fit to lead? Answered from memory . */
+  /** Have you caught up, and are you fit to lead? Answered from memory. */
   record AskNodeStatus() implements Expects<PeerAnswer.NodeStatus> {}
 
   /**

@@ -23,7 +23,7 @@ public final class Keepalive {
 
   /*
    * A ping is a stream of Quick without a message, which the peer ends at once on the
-   * network's thread. gRPC's own pings are 10 s  apart at least.
+   * network's thread. gRPC's own pings are 10 s apart at least.
    *
    * Time is counted in polls, so a pause of this process counts for nothing. On a slow line a ping
    * waits behind large messages. So each verdict doubles the grace for the next channel, and prompt

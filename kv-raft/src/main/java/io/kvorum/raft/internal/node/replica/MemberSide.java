@@ -106,11 +106,12 @@ final class MemberSide {
     this.level =
         new GroupLevel(
             context.id(),
+            FeatureLevel.FLOOR,
             new StoredLevel(served),
             limit,
             this::othersAndLearners,
             links,
-            server::isReadyLeader,
+            () -> server.leader().filter(id -> !id.equals(server.self()) || server.isReadyLeader()),
             this::raiseLevel,
             scheduler);
     this.eligibilityCheck =
@@ -196,12 +197,10 @@ final class MemberSide {
 
   private CompletableFuture<?> raiseLevel(int to) {
     List<Request> raise = new ArrayList<>();
-    if (to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)) {
+    if (!level.has(Request.HISTORY_LEVEL)) { // changes nothing if another replica was first
       raise.add(new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server)));
     }
-    if (raise.isEmpty() || to > Request.HISTORY_LEVEL) {
-      raise.add(new Request.RaiseLevel(to));
-    }
+    raise.add(new Request.RaiseLevel(to));
     return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
   }
 }

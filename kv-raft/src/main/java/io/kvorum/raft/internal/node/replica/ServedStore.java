@@ -99,7 +99,7 @@ final class ServedStore implements StoreReader {
   }
 
   @Override
-  public KeyQuery.@Nullable Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
+  public KeyQuery.Answer queryAt(KeyQuery query, long ts, BooleanSupplier hasTime) {
     return read(() -> store.queryAt(query, ts, hasTime));
   }
 

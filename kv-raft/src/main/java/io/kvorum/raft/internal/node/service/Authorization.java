@@ -90,7 +90,7 @@ record Authorization(Identities members, Identities nodes) {
           RANGES ->
           Right.READ;
       case ARCHIVE, MOMENT, DIAGNOSIS, FINDINGS, SIZES -> Right.READ;
-      case WRITE, AUDIT -> Right.WRITE;
+      case AUDIT -> Right.WRITE;
       case TASK, TASK_RESULT, GROUP_STEP -> Right.ADMIN;
       case RELOCATE, MOVE, SPLIT, BALANCE, DRAIN, PLACEMENT, RAISE_LEVEL, KIND_NOT_SET ->
           Right.ADMIN;

@@ -367,9 +367,7 @@ public final class ReadCalls implements AutoCloseable {
     if (query != null) {
       long millis = Math.min(KeyQuery.STEP_MILLIS, read.getTimeoutMillis() / 4);
       return (read.getKey().isEmpty() ? at(ts) : get(seen, read, ts))
-          .setQueryAnswer(
-              QueryProtos.answer(
-                  Objects.requireNonNull(seen.queryAt(query, ts, scheduler.lasting(millis)))));
+          .setQueryAnswer(QueryProtos.answer(seen.queryAt(query, ts, scheduler.lasting(millis))));
     }
     KeyRange range = Protos.range(read.getKeys());
     Pages pages = new Pages(seen.openCursor(range, ts, read.getReverse()));

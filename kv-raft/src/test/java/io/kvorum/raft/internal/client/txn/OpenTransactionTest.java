@@ -276,7 +276,7 @@ class OpenTransactionTest {
     assertThat(transaction.request().readKeys()).isEmpty();
     assertThat(transaction.request().updates()).containsExactly(Update.add(bytes("n"), 1));
 
-    transaction.resolveUpdates();
+    assertThat(transaction.get(bytes("n"))).isEqualTo(Codec.int64().encode(5L));
 
     assertThat(transaction.request().readKeys()).containsExactly(bytes("n"));
     assertThat(transaction.request().updates()).isEmpty();

@@ -9,7 +9,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.InterpreterLimits;
-import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.OneRange;
@@ -57,12 +56,6 @@ public final class MigrationScheduler {
   private static final Backoff BACKOFF = Backoff.ofMillis(50, 5000);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int MAX_JOBS = 8;
-
-  /**
-   * No key leaves the first group for this time after it has got routes. A process of release 0.3
-   * relies on that: it cannot send an asynchronous write again until it has heard of the routes.
-   */
-  private static final long NOTICE_MILLIS = 3_000;
 
   /** For this time a group that has not answered is asked only by the moves of its own keys. */
   private static final Duration REST = Duration.ofSeconds(10);
@@ -263,7 +256,7 @@ public final class MigrationScheduler {
       }
       untidy.forEach(group -> start(group, List.of(group), () -> tidy(group)));
       for (Wanted wish : table.wanted()) {
-        if (!table.isOnTheWay(wish.keys()) && !isJustSharded(table)) {
+        if (!table.isOnTheWay(wish.keys())) {
           String to = table.nameOf(wish.to());
           table.parts(wish.keys()).stream()
               .filter(part -> !part.group().equals(to))
@@ -274,12 +267,6 @@ public final class MigrationScheduler {
         }
       }
     }
-  }
-
-  /* The next poll begins the move. */
-  private boolean isJustSharded(RouteTable table) {
-    long age = shards.first().millis() - LogTime.millisOf(table.notes().shardedAt());
-    return table.hasFirst() && Math.abs(age) < NOTICE_MILLIS;
   }
 
   /* Guarded by mutex. */
