@@ -190,7 +190,7 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * Adds a replica to the group. The replica must already be running, with a {@link Builder#group}
-   * that names it and all members; a replica that was started with {@link Builder#join} does not
+   * that names it and all members; a replica that was started with {@link Builder#seeds} does not
    * need this call. Call it on any member. The new replica first gets the data, while the others
    * continue without it. The call returns when it is a member and has caught up, as defined by
    * {@link #ready}.
@@ -491,8 +491,8 @@ public final class KvNode implements AutoCloseable {
   /**
    * The settings of a node. The usual node needs {@link #dataDir}, {@link #seeds} and {@link
    * #replicas replicas(3)}, and between hosts also {@link #tls}. Nodes that share a host each need
-   * {@link #peer(String, String)} too. {@link #group}, {@link #join} and {@link #init} are for
-   * operators who manage the members by hand.
+   * {@link #peer(String, String)} too. {@link #group} and {@link #init} are for operators who
+   * manage the members by hand.
    */
   public interface Builder {
 
@@ -501,9 +501,9 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * Sets the id of this node, and the address at which the other nodes reach it. With {@link
-     * #seeds}, both have defaults. A node with this setting alone founds a group of one. <b>That
-     * use is deprecated</b>, because a lost disk can then split the cluster. Add {@link #seeds} and
-     * {@link #replicas replicas(3)}, or use {@link KvNode#open} for a single node.
+     * #seeds}, both have defaults. A node with this setting alone founds a group of one. <b>Do not
+     * let that group grow</b>, because a lost disk can then split the cluster. Add {@link #seeds}
+     * and {@link #replicas replicas(3)}, or use {@link KvNode#open} for a single node.
      */
     Builder peer(String id, String address);
 
@@ -527,18 +527,13 @@ public final class KvNode implements AutoCloseable {
      * Sets the address to listen on, such as {@code 0.0.0.0:7101}, if it is not the one that other
      * nodes connect to. Anything but loopback needs {@link #tls} or {@link #insecureTransport}.
      */
-    default Builder bind(String address) {
-      throw new UnsupportedOperationException(
-          "this builder does not support a separate bind address");
-    }
+    Builder bind(String address);
 
     /**
      * Sets how long {@link #start} waits with {@link #seeds} and {@link #replicas}: for DNS to
      * resolve this host, and again for the cluster. From 1 ms to 1 hour; 5 minutes by default.
      */
-    default Builder startTimeout(Duration timeout) {
-      throw new UnsupportedOperationException("this builder does not support a start timeout");
-    }
+    Builder startTimeout(Duration timeout);
 
     /**
      * Names all replicas by hand, this one included: {@code n1=host:port,n2=host:port,...}. Each
@@ -563,9 +558,7 @@ public final class KvNode implements AutoCloseable {
      * other nodes join it. Only one such directory can grow into a cluster. On that host the node
      * keeps the id from then on, even after a lost disk.
      */
-    default Builder seeds(String addresses) {
-      throw new UnsupportedOperationException("this builder does not support seeds");
-    }
+    Builder seeds(String addresses);
 
     /**
      * Sets the number of voting replicas that the cluster keeps of each group, 1 to 7; 3 is usual.
@@ -578,10 +571,7 @@ public final class KvNode implements AutoCloseable {
      * number of copies, and the start of a seed waits up to 30 s for that. Within that time it
      * waits up to 5 s for the remaining seeds to vote, so that the cluster survives a failover.
      */
-    default Builder replicas(int count) {
-      throw new UnsupportedOperationException(
-          "this builder does not support automatic replica placement");
-    }
+    Builder replicas(int count);
 
     /**
      * Sets whether nodes on empty directories found a cluster by themselves. They cannot
@@ -596,10 +586,7 @@ public final class KvNode implements AutoCloseable {
      * blocks, and throws UnavailableException after the {@link #startTimeout}. Members of a {@link
      * #group} start, and stay unready. A node that would run alone throws, and needs {@link #init}.
      */
-    default Builder founding(boolean allowed) {
-      throw new UnsupportedOperationException(
-          "this builder does not support the founding(...) setting");
-    }
+    Builder founding(boolean allowed);
 
     /**
      * Prevents a {@link #founding}, also on request, while a folder holds backups, because they
@@ -607,10 +594,7 @@ public final class KvNode implements AutoCloseable {
      * this setting writes no backups. No cluster is founded while the folder cannot be read. A
      * missing folder counts as empty.
      */
-    default Builder checkBackupsBeforeFounding(Path folder) {
-      throw new UnsupportedOperationException(
-          "this builder does not support checking for existing backups");
-    }
+    Builder checkBackupsBeforeFounding(Path folder);
 
     /**
      * Lets this node answer reads from its own store, without a message, in each group that it has
@@ -626,9 +610,7 @@ public final class KvNode implements AutoCloseable {
      *
      * @since 0.7
      */
-    default Builder localReads(boolean isOn) {
-      throw new UnsupportedOperationException("this builder does not support localReads(...)");
-    }
+    Builder localReads(boolean isOn);
 
     /**
      * Keeps the cluster from rising above this {@link KvNode#featureLevel feature level}
@@ -638,10 +620,7 @@ public final class KvNode implements AutoCloseable {
      *
      * @param level from 1 to the newest level of this release
      */
-    default Builder holdFeatureLevel(int level) {
-      throw new UnsupportedOperationException(
-          "this builder does not support holdFeatureLevel(...)");
-    }
+    Builder holdFeatureLevel(int level);
 
     /**
      * Founds a new group: prepares the data directory of its first replica, durably on return. Call
@@ -650,26 +629,10 @@ public final class KvNode implements AutoCloseable {
      * no such call.
      *
      * @throws io.kvorum.api.InvalidArgumentException if the directory holds a replica's data, one
-     *     of the {@link #seeds} is a member of this cluster, or {@link #group} or {@link #join}
-     *     name other replicas; nothing was changed
+     *     of the {@link #seeds} is a member of this cluster, or {@link #group} names other
+     *     replicas; nothing was changed
      */
-    default void init() {
-      throw new UnsupportedOperationException("this builder does not support founding a group");
-    }
-
-    /**
-     * Joins a running group, instead of {@link #group}. Give the addresses of one or more members,
-     * {@code host:port,host:port}, and {@link #peer(String, String)} with the address at which the
-     * others reach this replica. {@link #start} asks these members for the full member list. The
-     * replica then gets a copy of the data in the background, and votes once it has everything.
-     * Later starts may use the same settings.
-     *
-     * @deprecated use {@link #seeds}, which only joins unless {@link #replicas} is set
-     */
-    @Deprecated(since = "0.6")
-    default Builder join(String addresses) {
-      throw new UnsupportedOperationException("this builder does not support joining a group");
-    }
+    void init();
 
     /**
      * Sets a function that looks up the other members' addresses, for example in a service
@@ -680,9 +643,7 @@ public final class KvNode implements AutoCloseable {
      * #group}. Host names need no lookup: each new connection asks the JVM, which caches its
      * answers. A replica that starts with another address announces it to the others automatically.
      */
-    default Builder addresses(Function<String, Optional<String>> lookup) {
-      throw new UnsupportedOperationException("this builder does not support address lookup");
-    }
+    Builder addresses(Function<String, Optional<String>> lookup);
 
     /**
      * Sets the name of the cluster, "kvorum" by default; replicas of different clusters do not talk
@@ -761,17 +722,7 @@ public final class KvNode implements AutoCloseable {
      *
      * @since 0.6
      */
-    default Builder outcomeTimeToLive(Duration timeToLive) {
-      return sessionTimeToLive(timeToLive);
-    }
-
-    /**
-     * Sets the former name of {@link #outcomeTimeToLive}.
-     *
-     * @deprecated use {@link #outcomeTimeToLive}
-     */
-    @Deprecated(since = "0.6")
-    Builder sessionTimeToLive(Duration timeToLive);
+    Builder outcomeTimeToLive(Duration timeToLive);
 
     /**
      * Sets how long the group keeps the uploaded data of an interrupted {@link
@@ -785,9 +736,7 @@ public final class KvNode implements AutoCloseable {
      * replicas of the group need this setting. With it, addresses may be other than loopback. This
      * replica's certificate must be for its host, as the group names it.
      */
-    default Builder tls(TlsOptions options) {
-      throw new UnsupportedOperationException("this builder does not support TLS");
-    }
+    Builder tls(TlsOptions options);
 
     /**
      * Allows addresses that are not loopback without {@link #tls}, and admits all users of this
@@ -800,9 +749,7 @@ public final class KvNode implements AutoCloseable {
      * Sets a listener that is notified of failures and leader changes in all groups, and of low
      * disk space.
      */
-    default Builder listener(NodeListener listener) {
-      throw new UnsupportedOperationException("this builder does not support listeners");
-    }
+    Builder listener(NodeListener listener);
 
     /**
      * Fills the data directory, which must be empty or missing, with the newest state in a backup.
@@ -834,9 +781,7 @@ public final class KvNode implements AutoCloseable {
     }
 
     /** As {@link #restore(Path, Instant)}, with the state that a read at this timestamp saw. */
-    default Commit restore(Path source, long commitTs) {
-      throw new UnsupportedOperationException("this builder does not support restoring a backup");
-    }
+    Commit restore(Path source, long commitTs);
 
     /**
      * Starts the replica. When this throws, nothing is left open. Its threads do not keep the

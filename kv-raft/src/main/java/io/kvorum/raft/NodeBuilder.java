@@ -102,7 +102,6 @@ final class NodeBuilder
   private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
   private boolean insecureTransport;
   private Transport transport = Transport.PLAIN;
-  private List<String> join = List.of();
   private int replicas;
   private Founding.@Nullable Mode founding; // null: the addresses decide
   private @Nullable Path backups;
@@ -165,13 +164,6 @@ final class NodeBuilder
   public KvNode.Builder group(String peers) {
     Preconditions.notNull(peers, "peers");
     group = PeerAddress.group(peers);
-    return this;
-  }
-
-  @Override
-  @Deprecated
-  public KvNode.Builder join(String addresses) {
-    join = addressList(addresses);
     return this;
   }
 
@@ -347,14 +339,6 @@ final class NodeBuilder
     return this;
   }
 
-  @Deprecated
-  @Override
-  public KvNode.Builder sessionTimeToLive(Duration timeToLive) {
-    between(timeToLive, MIN_SESSION, MAX_SESSION, "sessionTimeToLive");
-    sessionTimeToLive = timeToLive;
-    return this;
-  }
-
   @Override
   public KvNode.Builder uploadTimeToLive(Duration timeToLive) {
     between(timeToLive, MIN_UPLOAD, MAX_UPLOAD, "uploadTimeToLive");
@@ -480,13 +464,8 @@ final class NodeBuilder
           "dataDir is missing: say where the replica keeps its data");
     }
     String unused = NativePath.of(dir.toAbsolutePath().normalize());
-    if (!join.isEmpty() && (peer == null || group != null)) {
-      throw new InvalidArgumentException(
-          "join(...) requires peer(id, address) and cannot be combined with group(...)");
-    }
-    if (!seeds.isEmpty() && (group != null || !join.isEmpty())) {
-      throw new InvalidArgumentException(
-          "seeds(...) cannot be combined with group(...) or join(...)");
+    if (!seeds.isEmpty() && group != null) {
+      throw new InvalidArgumentException("seeds(...) cannot be combined with group(...)");
     }
     if (announced != null && (seeds.isEmpty() || peer != null)) {
       throw new InvalidArgumentException(
@@ -574,7 +553,7 @@ final class NodeBuilder
         dir,
         cluster,
         List.copyOf(members.values()),
-        seeds.isEmpty() ? join : seeds,
+        seeds,
         bootstrap(self, members.size()),
         GroupProfile.first(options),
         0);
@@ -614,7 +593,7 @@ final class NodeBuilder
     if (!seeds.isEmpty()) {
       return Bootstrap.SEEDS;
     }
-    return members == 1 && join.isEmpty() && self.port() != 0 ? Bootstrap.LONE : Bootstrap.NAMED;
+    return members == 1 && self.port() != 0 ? Bootstrap.LONE : Bootstrap.NAMED;
   }
 
   /*

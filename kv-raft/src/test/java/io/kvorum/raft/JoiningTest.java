@@ -71,7 +71,7 @@ class JoiningTest {
       theirs.start(2, 3);
       assertThatThrownBy(() -> n1.addMember("n2", theirs.address(2), Duration.ofSeconds(30)))
           .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("join(");
+          .hasMessageContaining("seeds(");
     }
   }
 }

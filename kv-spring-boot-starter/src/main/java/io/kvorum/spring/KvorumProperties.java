@@ -36,8 +36,6 @@ import org.springframework.util.unit.DataSize;
  *     host name and the port of the seeds by default.
  * @param group All replicas, named by hand: n1=host:port,n2=host:port,n3=host:port. The usual way
  *     is kvorum.seeds with kvorum.replicas=3 instead.
- * @param join Members of a running group that this replica joins, host:port,host:port. The usual
- *     way is kvorum.seeds with kvorum.replicas=3 instead.
  * @param cluster Name of the cluster. Replicas of different clusters do not talk to each other.
  * @param tls Certificates of the replicas. With them, replicas encrypt their traffic and
  *     authenticate each other.
@@ -57,7 +55,6 @@ public record KvorumProperties(
     @Nullable String id,
     @Nullable String address,
     @Nullable String group,
-    @Nullable String join,
     @Nullable String cluster,
     @Nullable Certificates tls,
     boolean insecureTransport,
@@ -85,7 +82,6 @@ public record KvorumProperties(
 
   static KvorumProperties read(PropertyValues values) {
     boolean unused = values.flag("client"); // refuses what is neither true nor false
-    String join = values.list("join");
     Certificates tls =
         new Certificates(
             values.path("tls.cert"),
@@ -97,7 +93,6 @@ public record KvorumProperties(
         values.text("id"),
         values.text("address"),
         values.list("group"),
-        join == null || join.isBlank() ? null : join,
         values.text("cluster"),
         tls.equals(NO_TLS) ? null : tls,
         values.flag("insecure-transport"),
@@ -156,7 +151,6 @@ public record KvorumProperties(
       set(id, builder::peer);
     }
     set(group, builder::group);
-    set(join, builder::join);
     set(seeds, builder::seeds);
     set(values.of("replicas", Integer.class, "1 to 7"), builder::replicas);
     set(values.of("founding", Boolean.class, "true and false"), builder::founding);

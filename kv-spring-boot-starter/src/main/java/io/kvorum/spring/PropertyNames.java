@@ -37,7 +37,6 @@ final class PropertyNames {
   private static final List<String> LISTS =
       List.of(
           "group",
-          "join",
           "seeds",
           "tls.allow-join",
           "tls.allow-read",
@@ -109,7 +108,7 @@ final class PropertyNames {
                   "session.enabled"))
           .toList();
 
-  /** Words of other products, in their {@link #plain} form. */
+  /** Words of other products and of earlier releases, in their {@link #plain} form. */
   private static final Map<String, String> SYNONYMS =
       Map.of(
           "nodeid",
@@ -123,6 +122,8 @@ final class PropertyNames {
           "initialcluster",
           "group",
           "seednodes",
+          "seeds",
+          "join",
           "seeds",
           "clustername",
           "cluster",

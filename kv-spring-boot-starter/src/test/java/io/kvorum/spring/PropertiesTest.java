@@ -111,11 +111,10 @@ class PropertiesTest {
   void valuesAreReadAsPeopleWriteThem() throws IOException {
     KvorumProperties read =
         bind(
-            "dataDir: io, join: ['127.0.0.1:1', '127.0.0.1:2'], memory-budget: 512Mi,"
+            "dataDir: io, memory-budget: 512Mi,"
                 + " disk-reserve: 1.5 GiB, max-value-size: 2m, request-timeout: 500, sync-mode: nosync",
             Map.of());
     assertThat(read.dataDir()).as("a folder of the class path, too").isEqualTo(Path.of("io"));
-    assertThat(read.join()).isEqualTo("127.0.0.1:1,127.0.0.1:2");
     assertThat(read.memoryBudget()).isEqualTo(DataSize.ofMegabytes(512));
     assertThat(read.diskReserve()).isEqualTo(DataSize.ofMegabytes(1536));
     assertThat(read.maxValueSize()).isEqualTo(DataSize.ofMegabytes(2));
@@ -193,7 +192,8 @@ class PropertiesTest {
         "peers: [a, b] | the nearest is kvorum.group",
         "gruop: a | the nearest is kvorum.group",
         "tls: {certificate: a} | the nearest is kvorum.tls.cert",
-        "join: {n2: a} | kvorum.join.n2 is not a known property",
+        "join: [a] | the nearest is kvorum.seeds",
+        "seeds: {n2: a} | kvorum.seeds.n2 is not a known property",
         "address: [a] | kvorum.address[0] is not a known property",
         "data-dir: '${NOT_SET}/kv' | a placeholder",
         "seeds: ['${NOT_SET}:1'] | a placeholder",

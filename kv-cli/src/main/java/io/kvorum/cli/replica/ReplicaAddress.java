@@ -14,7 +14,7 @@ import java.util.List;
  * @param address the address on which the replica listens, {@code host:port}
  * @param group all replicas, as {@link io.kvorum.raft.KvNode.Builder#group} takes them
  * @param joins whether the replica joins a running group: then {@code group} holds addresses of its
- *     members, as {@link io.kvorum.raft.KvNode.Builder#join} takes them
+ *     members, as {@link io.kvorum.raft.KvNode.Builder#seeds} takes them
  * @param folder of the demo: data in {@code id}, log in {@code id.log}
  * @param syncMode the sync mode of the replica's state machine
  */

@@ -103,7 +103,7 @@ public final class ReplicaProgram {
           .requestTimeout(JOIN_TIMEOUT);
     } else if (arguments[1].startsWith(JOIN)) {
       String[] addresses = arguments[1].substring(JOIN.length()).split(",", 2);
-      builder.peer(arguments[0], addresses[0]).join(addresses[1]).requestTimeout(JOIN_TIMEOUT);
+      builder.peer(arguments[0], addresses[0]).seeds(addresses[1]).requestTimeout(JOIN_TIMEOUT);
     } else {
       builder.peer(arguments[0]).group(arguments[1]);
     }

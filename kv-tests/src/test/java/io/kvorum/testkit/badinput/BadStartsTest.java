@@ -88,8 +88,8 @@ final class BadStartsTest {
         of("seeds", "no port", b -> b.seeds("127.0.0.1")),
         of(
             "seeds",
-            "beside join",
-            b -> b.peer("n1", "127.0.0.1:7001").seeds("127.0.0.1:7001").join("127.0.0.1:7002")),
+            "beside group",
+            b -> b.peer("n1").seeds("127.0.0.1:7001").group("n1=127.0.0.1:7001")),
         of("cluster", "blank", b -> b.cluster(" ")),
         of(
             "storeOptions",
@@ -104,7 +104,7 @@ final class BadStartsTest {
         of("checkpointBytes", "less than 1 MiB", b -> b.checkpointBytes(1)),
         of("maxInFlight", "0 requests", b -> b.maxInFlight(0, 1)),
         of("diskReserve", "-1", b -> b.diskReserve(-1)),
-        of("sessionTimeToLive", "0", b -> b.sessionTimeToLive(Duration.ZERO)));
+        of("outcomeTimeToLive", "0", b -> b.outcomeTimeToLive(Duration.ZERO)));
   }
 
   private static List<BadInput> places() {

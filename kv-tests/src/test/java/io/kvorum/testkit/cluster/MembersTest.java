@@ -193,7 +193,7 @@ class MembersTest {
     assertThatThrownBy(() -> described("n1").group(group("n1", "n2", "n3")).start())
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("belongs to the group of n1")
-        .hasMessageContaining("join(");
+        .hasMessageContaining("seeds(");
   }
 
   /** As when a line of one service's settings was copied into another one's. */
@@ -307,7 +307,7 @@ class MembersTest {
             })
         .hasMessageContaining("was removed from its group")
         .hasMessageContaining("move its data directory away")
-        .hasMessageContaining("join(");
+        .hasMessageContaining("seeds(");
     assertThat(voters(left)).containsExactly("n1", "n2");
     assertThat(left.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(KEY);
   }

@@ -263,7 +263,7 @@ abstract class RaftGroupContract {
 
   private void aNewcomerVotesOnceItHasTheLog() {
     long index = leader().commitIndex();
-    nodes.put("n4", in("n4", () -> common("n4").join(address("n1")).start()));
+    nodes.put("n4", in("n4", () -> common("n4").seeds(address("n1")).start()));
     await(
         "it votes",
         () -> leader().voters().equals(new Voters(Set.of("n1", "n2", "n3", "n4"), Set.of())));

@@ -85,7 +85,7 @@ public record Newcomer(String id, String address) {
             null);
       }
       throw refused(
-          "knows no member of this group: start it on an empty directory with join(\"host:port\")"
+          "knows no member of this group: start it on an empty directory with seeds(\"host:port\")"
               + " set to the address of a member");
     } else if (reply.level() < level) {
       throw refused("runs a release that is too old for this group: upgrade it first");

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.node.resources;
 
 /** How a replica on an empty directory finds its group. */
 public enum Bootstrap {
-  /** The settings name the members or a group to join, or the replica has no fixed address. */
+  /** The settings name the members, the group is an additional one, or no address is fixed. */
   NAMED,
   /**
    * The replica joins the seeds. It founds a group on a directory that was prepared for that, or by

@@ -36,7 +36,7 @@ public record GroupProfile(
         NodeSettings.SEGMENT_BYTES,
         NodeSettings.SEGMENT_BYTES,
         true,
-        "move its data directory away and start it with join(\"host:port\"), the address of a member");
+        "move its data directory away and start it with seeds(\"host:port\"), the address of a member");
   }
 
   /**

@@ -131,7 +131,7 @@ public final class ReplicaIdentity implements AdmissionState {
             "cannot join: "
                 + directory
                 + " holds the data of a standalone replica. A standalone replica does not join"
-                + " another group; remove the join setting, or move the directory away");
+                + " another group; move the directory away");
       }
       checkParts(directory, log, properties, settings.profile().hasLocalStore());
     } else if (lock.isMarked()) {
@@ -606,7 +606,7 @@ public final class ReplicaIdentity implements AdmissionState {
               + ", but is now configured with "
               + text(members).replace(" ", ", ")
               + ". A restart cannot change the members of a group: start this replica as before,"
-              + " and start each new replica with join(\"host:port\") set to the address of a"
+              + " and start each new replica with seeds(\"host:port\") set to the address of a"
               + " member. For a new cluster, give all replicas the same seeds and replicas(3)");
     }
   }

@@ -77,8 +77,7 @@ public record StartPlan(GroupSettings settings, boolean grows) {
   public static void init(GroupSettings settings) {
     if (!settings.mayFound()) {
       throw new InvalidArgumentException(
-          "founding a group requires seeds(...) and cannot be combined with group(...) or"
-              + " join(...)");
+          "founding a group requires seeds(...) and cannot be combined with group(...)");
     }
     if (ReplicaIdentity.find(settings.dataDir()).isPresent()) {
       throw new InvalidArgumentException(
