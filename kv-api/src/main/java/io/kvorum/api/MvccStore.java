@@ -95,26 +95,14 @@ public interface MvccStore extends AutoCloseable {
    * opening of any cursor, wait for a write of the series that is under way. The series also ends
    * at a write into the range of a cursor that is still being read, because that cursor may yet
    * show the timestamp. The versions of an earlier series stay until the next {@link #compact}.
-   *
-   * <p>A third-party store must override this method and {@link #delete}, or delegate them. The
-   * default takes a new timestamp each time, and is not safe with concurrent writers.
    */
-  default void put(byte[] key, byte[] value) {
-    putAt(key, value, nextTs(), 0);
-  }
+  void put(byte[] key, byte[] value);
 
   /**
    * Deletes one key at a timestamp chosen as for {@link #put}, fsynced on return. The store
    * remembers deleted keys until the next {@link #compact} at {@link #lastCommitTs}.
    */
-  default void delete(byte[] key) {
-    deleteAt(key, nextTs());
-  }
-
-  private long nextTs() {
-    long highest = Math.max(lastCommitTs(), minRetainedTs());
-    return highest == LATEST ? highest : highest + 1;
-  }
+  void delete(byte[] key);
 
   // ---- reads, each at an explicit timestamp ------------------------------------------------
 

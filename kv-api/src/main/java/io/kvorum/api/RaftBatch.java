@@ -30,12 +30,9 @@ public interface RaftBatch extends AutoCloseable {
 
   /**
    * Returns the expiry timestamp of the value that is visible at {@code ts}, the batch's own
-   * earlier writes included; 0 if it never expires, or there is none. A third-party batch may throw
-   * UnsupportedOperationException.
+   * earlier writes included; 0 if it never expires, or there is none.
    */
-  default long expiryAt(byte[] key, long ts) {
-    throw new UnsupportedOperationException("this batch does not report when a value expires");
-  }
+  long expiryAt(byte[] key, long ts);
 
   /** As {@link MvccStore#latestCommitTs}, the batch's own earlier writes included. */
   OptionalLong latestCommitTs(byte[] key);

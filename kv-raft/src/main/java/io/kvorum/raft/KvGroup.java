@@ -104,8 +104,13 @@ public final class KvGroup {
   }
 
   /**
-   * Archives every commit of the group in a folder of its own, as {@link KvNode#keepBackups} does
-   * for the first group.
+   * Archives every commit of the group in a folder of its own, until this replica or the result is
+   * closed. A full backup is taken at the start, unless the existing archive can be continued, and
+   * then at the given interval. This returns before the first backup is written; no earlier time
+   * can be restored. Groups with routes belong to {@link KvNode#keepClusterBackups}.
+   *
+   * @param every time between two backups, 1 minute or more; a restore replays the commits since
+   *     the last one
    */
   public ContinuousBackup keepBackups(Path folder, Duration every) {
     return backups().keep(folder, every);

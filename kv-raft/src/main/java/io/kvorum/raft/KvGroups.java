@@ -15,7 +15,6 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.api.internal.call.StackReserve;
-import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.Origin;
@@ -206,8 +205,8 @@ public final class KvGroups {
    * other groups keep their parts. If a replica is left, {@link Recovery#open(Path, String)}
    * usually loses less.
    *
-   * @param source the folder of {@link #backup} or {@link #keepBackups}, or a backup of this group
-   *     alone
+   * @param source the folder of {@link #backup} or {@link KvNode#keepClusterBackups}, or a backup
+   *     of this group alone
    * @return the last commit that was restored
    * @throws GroupExistsException if a majority of the group answers
    * @throws InvalidArgumentException if the group has no routes, there is no backup of it, or keys
@@ -340,14 +339,14 @@ public final class KvGroups {
    *       tries again.
    * </ul>
    *
+   * <p>If the routes include {@link #FIRST}, use {@link KvNode#kv()}. This method is the only way
+   * to a store whose routes began without that group.
+   *
    * <p>These groups are written only through this store: they refuse keys that they do not hold.
    * Keys that a group held before, outside of its range, are not visible.
    *
    * @throws UnavailableException if no routes are defined
-   * @deprecated include {@link #FIRST} in the routes, and use {@link KvNode#kv()}. A store whose
-   *     routes began without that group still needs this method
    */
-  @Deprecated(since = "0.6")
   public ReplicatedKv sharded() {
     StackReserve.check();
     return sharding.kv();
@@ -369,22 +368,6 @@ public final class KvGroups {
   public Instant backup(Path folder) {
     StackReserve.check();
     return services.backup(folder);
-  }
-
-  /**
-   * Archives every commit of all groups of {@link #sharded} in a folder, until this node or the
-   * result is closed. Once a minute and on close, a restore point is recorded for {@link
-   * KvNode.Builder#restore(Path, Instant)}. A group hosted by other nodes is copied from one of
-   * them.
-   *
-   * @param every time between two full backups, 1 minute or more; a restore replays the commits
-   *     since the last one
-   * @deprecated use {@link KvNode#keepClusterBackups}, which fails over
-   */
-  @Deprecated(since = "0.6")
-  public GroupsBackup keepBackups(Path folder, Duration every) {
-    StackReserve.check();
-    return services.keepBackups(folder, every);
   }
 
   static void checkName(String name) {

@@ -17,7 +17,6 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.node.NodeLifecycle;
@@ -310,21 +309,6 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Archives every commit in a folder of backups until this replica or the result is closed, so
-   * that {@link Builder#restore(Path, Instant)} can restore any point in time. A full backup is
-   * taken at the start, unless the existing archive can be continued, and then at the given
-   * interval. This returns before the first backup is written; no earlier time can be restored.
-   *
-   * @param every time between two backups, 1 minute or more; a restore replays the commits since
-   *     the last one
-   * @deprecated use {@link #keepClusterBackups}, which fails over and also works after sharding
-   */
-  @Deprecated(since = "0.6")
-  public ContinuousBackup keepBackups(Path folder, Duration every) {
-    return first().keepBackups(folder, every);
-  }
-
-  /**
    * Makes the cluster archive every commit of its store in a folder that all nodes reach, such as a
    * bucket. Call it on every node, at each start. One node then archives the commits, so that
    * {@link Builder#restore(Path, Instant)} can restore any time since the first backup, or one
@@ -356,16 +340,17 @@ public final class KvNode implements AutoCloseable {
   /**
    * Returns the age of the newest state that can be restored from this replica's backups. It does
    * not grow in an idle group while this replica is ready and archives every commit. Until the
-   * first backup is written, it counts from the first call of {@link #keepBackups}. A restart does
-   * not reset it. Empty if this replica has run no backup since it started. Never blocks.
+   * first backup is written, it counts from the first call of {@link #keepClusterBackups}. A
+   * restart does not reset it. Empty if this replica has run no backup since it started. Never
+   * blocks.
    */
   public Optional<Duration> backupAge() {
     return first().backupAge();
   }
 
   /**
-   * Returns the status of this node's continuous backups: those of {@link #keepClusterBackups},
-   * {@link #keepBackups} and {@link KvGroups#keepBackups}. Empty while none runs. Never blocks.
+   * Returns the status of this node's part in {@link #keepClusterBackups}. Empty while none runs.
+   * Never blocks.
    */
   public Optional<BackupStatus> backupStatus() {
     StackReserve.check();

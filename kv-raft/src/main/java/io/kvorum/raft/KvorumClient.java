@@ -89,15 +89,13 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * Returns the sharded store, the same as {@link KvGroups#sharded} on a node; most services need
-   * only {@link #kv()}. The first call reads the routes.
+   * Returns the sharded store, the same as {@link KvGroups#sharded} on a node; only a store whose
+   * routes began without {@link KvGroups#FIRST} needs this in place of {@link #kv()}. The first
+   * call reads the routes.
    *
    * @throws io.kvorum.api.UnavailableException if none are defined, or the cluster does not answer
    *     within the request timeout
-   * @deprecated use {@link #kv()}. A store whose routes began without {@link KvGroups#FIRST} still
-   *     needs this method
    */
-  @Deprecated(since = "0.6")
   public ReplicatedKv sharded() {
     StackReserve.check();
     return remote.sharded();

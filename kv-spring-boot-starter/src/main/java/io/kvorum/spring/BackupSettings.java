@@ -5,7 +5,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.internal.tools.NodeSetup;
 import io.kvorum.s3.S3Folder;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -40,7 +39,6 @@ final class BackupSettings implements AutoCloseable {
   private final @Nullable Integer keep;
   private final @Nullable Duration olderThan;
   private final @Nullable Folder folder;
-  private final boolean isListed;
 
   private record Folder(Path path, Runnable close) {
 
@@ -60,8 +58,7 @@ final class BackupSettings implements AutoCloseable {
   /**
    * A service lists {@code backup.folder} in {@code ignore-unknown} either so that release 0.3
    * still starts, or because the name is its own. Missing backups do more harm than unwanted ones,
-   * so the property is ignored only if it cannot be meant for Kvorum, or once the service keeps
-   * backups in that folder itself.
+   * so the property is ignored only if it cannot be meant for Kvorum.
    */
   static BackupSettings of(PropertyValues values) {
     if (values.names().isClaimed("backup.folder")) {
@@ -75,11 +72,11 @@ final class BackupSettings implements AutoCloseable {
             e.getMessage());
       }
     }
-    return new BackupSettings(values, false);
+    return new BackupSettings(values);
   }
 
   private static BackupSettings listed(PropertyValues values) {
-    BackupSettings settings = new BackupSettings(values, true);
+    BackupSettings settings = new BackupSettings(values);
     if (settings.folder != null) {
       if (settings.folder.holdsOtherFiles()) {
         throw refused("backup.folder", "holds files that are not Kvorum backups");
@@ -92,7 +89,7 @@ final class BackupSettings implements AutoCloseable {
     return settings;
   }
 
-  private BackupSettings(PropertyValues values, boolean isListed) {
+  private BackupSettings(PropertyValues values) {
     every = Objects.requireNonNullElse(values.duration("backup.every"), Duration.ofDays(1));
     keep = values.of("backup.prune.keep", Integer.class, "whole numbers from 1");
     olderThan = values.duration("backup.prune.older-than");
@@ -104,7 +101,6 @@ final class BackupSettings implements AutoCloseable {
       throw refused("backup.prune.older-than", "must not be negative");
     }
     folder = open(values);
-    this.isListed = isListed;
   }
 
   private static @Nullable Folder open(PropertyValues values) {
@@ -157,7 +153,7 @@ final class BackupSettings implements AutoCloseable {
   /** Lets the node take part in the backups, if a folder is set. */
   void start(KvNode node) {
     if (folder != null) {
-      ClusterBackup backups = // it ends with the node
+      ClusterBackup unused = // it ends with the node
           keep == null && olderThan == null
               ? node.keepClusterBackups(folder.path(), every)
               : node.keepClusterBackups(
@@ -165,9 +161,6 @@ final class BackupSettings implements AutoCloseable {
                   every,
                   Objects.requireNonNullElse(keep, 1),
                   Objects.requireNonNullElse(olderThan, Duration.ZERO));
-      if (isListed) {
-        NodeSetup.yieldToOwnBackups(backups);
-      }
     }
   }
 

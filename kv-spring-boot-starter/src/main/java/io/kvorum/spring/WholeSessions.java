@@ -46,8 +46,8 @@ final class WholeSessions {
   }
 
   /**
-   * As {@link #find}, for a request. Version 0.3 gives no grace period, so a session near its
-   * expiry gets the grace period here.
+   * As {@link #find}, for a request. A session that release 0.3 has stored has no grace period, so
+   * one near its expiry gets the grace period here.
    */
   @Nullable FoundSession open(String id, long timestamp) {
     SessionState state = sessions.get(id, ReadOptions.at(timestamp));

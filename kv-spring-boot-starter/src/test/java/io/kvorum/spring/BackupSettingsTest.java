@@ -13,7 +13,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.ContinuousBackup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -97,31 +96,6 @@ class BackupSettingsTest {
             .atMost(Duration.ofMinutes(1))
             .until(() -> BackupFolder.holdsBackups(folder) == isKept);
       }
-    }
-  }
-
-  @ParameterizedTest
-  @CsvSource({"backup.folder, true", "other, false"})
-  @SuppressWarnings("deprecation")
-  void theServicesOwnBackupsTakeOverOnlyAListedFolder(String listed, boolean isTakenOver) {
-    Path folder = dir.resolve("backups");
-    Duration every = Duration.ofHours(6);
-    var settings = Map.of("ignore-unknown", listed, "backup.folder", folder.toString());
-    try (var context = PlainContext.start(dir.resolve("data"), "kvorum.", settings)) {
-      KvNode node = context.getBean(KvNode.class);
-      await().atMost(Duration.ofMinutes(1)).until(() -> BackupFolder.holdsBackups(folder));
-      assertThatThrownBy(() -> node.keepBackups(folder, Duration.ZERO))
-          .isInstanceOf(InvalidArgumentException.class);
-      node.keepBackups(dir.resolve("elsewhere"), every).close();
-      assertThat(node.backupStatus()).as("the starter's backups go on").isPresent();
-
-      try (ContinuousBackup own = node.keepBackups(folder, every)) {
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .until(() -> own.problem().isPresent() || own.reached().index() > 0);
-        assertThat(own.problem().isEmpty()).isEqualTo(isTakenOver);
-      }
-      assertThat(node.backupStatus().isEmpty()).isEqualTo(isTakenOver);
     }
   }
 

@@ -35,6 +35,7 @@ import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.lock.Announcement;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvCluster;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
@@ -42,7 +43,6 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.records.Job;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
@@ -215,7 +215,7 @@ final class LiveObjects implements AutoCloseable {
     add("local", MvccStore.class, node::localStore);
     subjects.add(new Subject("", KvNode.class, code -> code.accept(node)));
     add("", KvorumClient.class, this::connect);
-    add("", ContinuousBackup.class, () -> node.keepBackups(newPath(), PATIENCE));
+    add("", ContinuousBackup.class, () -> Archivers.ofFirstGroup(node, newPath(), PATIENCE));
     add("", ClusterBackup.class, () -> node.keepClusterBackups(newPath(), PATIENCE));
     add(
         "",
@@ -227,7 +227,6 @@ final class LiveObjects implements AutoCloseable {
         });
     add("", KvCluster.class, node::cluster);
     add("", KvGroups.class, node::groups);
-    add("", GroupsBackup.class, () -> node.groups().keepBackups(newPath(), PATIENCE));
   }
 
   private void add(String name, Class<?> type, Supplier<?> object) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tools;
 
-import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.group.health.TransactionObserver;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
@@ -34,12 +32,5 @@ public final class NodeSetup {
   /** See {@link PlacementControl#checkZone}. */
   public static void checkZone(String zone) {
     PlacementControl.checkZone(zone);
-  }
-
-  /** See {@link BackupKeeper#yieldToOwnBackups}. */
-  public static void yieldToOwnBackups(ClusterBackup backups) {
-    if (backups instanceof BackupKeeper keeper) {
-      keeper.yieldToOwnBackups();
-    }
   }
 }

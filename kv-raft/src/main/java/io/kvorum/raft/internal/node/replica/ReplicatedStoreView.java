@@ -19,6 +19,16 @@ public final class ReplicatedStoreView extends StoreView {
   }
 
   @Override
+  public void put(byte[] key, byte[] value) {
+    throw refused("put");
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    throw refused("delete");
+  }
+
+  @Override
   public void putAt(byte[] key, byte[] value, long commitTs, long expireAt) {
     throw refused("putAt");
   }
