@@ -229,7 +229,7 @@ class PropertiesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"KVORUM_PEERS", "KVORUM_JION", "KVORUM_SEED", "KVORUM_TLS_ALLOW_JOIN_0"})
+  @ValueSource(strings = {"KVORUM_PEERS", "KVORUM_JOIN", "KVORUM_SEED", "KVORUM_TLS_ALLOW_JOIN_0"})
   void soIsAMistakenVariable(String name) {
     assertThatThrownBy(() -> bind("id: n1", Map.of(name, "127.0.0.1:1")))
         .rootCause()
