@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +23,6 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
 import org.jspecify.annotations.Nullable;
 import org.openqa.selenium.By;
-import org.openqa.selenium.Dimension;
 import org.openqa.selenium.ElementNotInteractableException;
 import org.openqa.selenium.ImmutableCapabilities;
 import org.openqa.selenium.Keys;
@@ -26,20 +30,50 @@ import org.openqa.selenium.NoSuchElementException;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.interactions.Actions;
 import org.openqa.selenium.remote.RemoteWebDriver;
 import org.opentest4j.TestAbortedException;
 
 /** Headless Chromium. Its screenshots go to {@code target/console}. */
 final class Browser implements AutoCloseable {
   static final int WIDE = 1_280;
-  static final int NARROW = 700;
+  static final int NARROW = 375;
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  /** The pairs of texts whose visible parts overlap, within the header or within the view. */
+  private static final String OVERLAPS =
+      """
+      return ["header", "main"].flatMap((part) => {
+        const texts = document.createTreeWalker(document.querySelector(part), NodeFilter.SHOW_TEXT);
+        const boxes = [];
+        for (let text; (text = texts.nextNode()); ) {
+          if (text.parentElement.closest("dialog")) continue;
+          const range = new Range();
+          range.selectNode(text);
+          for (let { left, right, top, bottom } of range.getClientRects()) {
+            for (let outer = text.parentElement; outer; outer = outer.parentElement) {
+              if (getComputedStyle(outer).overflowX === "visible") continue;
+              const clip = outer.getBoundingClientRect();
+              [right, bottom] = [Math.min(right, clip.right), Math.min(bottom, clip.bottom)];
+            }
+            if (text.data.trim()) boxes.push({ left, right, top, bottom, text });
+          }
+        }
+        const overlap = (a, b) => a.text !== b.text
+            && Math.min(a.right, b.right) - Math.max(a.left, b.left) > 2
+            && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 2;
+        return boxes.flatMap((a, i) => boxes.slice(0, i).filter((b) => overlap(a, b))
+            .map((b) => a.text.data + " | " + b.text.data));
+      });
+      """;
+
   private final Process chromedriver;
   private final RemoteWebDriver driver;
+  private final int port;
 
   Browser(Path folder, boolean isDark) throws IOException {
-    int port = FreePorts.choose(1).get(0);
+    port = FreePorts.choose(1).get(0);
     Path log = folder.resolve("chromedriver.log");
     try {
       chromedriver =
@@ -77,8 +111,18 @@ final class Browser implements AutoCloseable {
     resize(WIDE);
   }
 
+  /* Chromium's window cannot be as narrow as a phone, so the screen is emulated. */
   Browser resize(int width) {
-    driver.manage().window().setSize(new Dimension(width, 1_000));
+    String command =
+        "{'cmd': 'Emulation.setDeviceMetricsOverride', 'params': {'width': @, 'height': 1000,"
+            + " 'deviceScaleFactor': 1, 'mobile': false}}";
+    URI session = URI.create("http://127.0.0.1:" + port + "/session/" + driver.getSessionId());
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(session + "/goog/cdp/execute"))
+            .version(HttpClient.Version.HTTP_1_1)
+            .POST(BodyPublishers.ofString(command.replace('\'', '"').replace("@", "" + width)))
+            .build();
+    eventually(() -> HttpClient.newHttpClient().send(request, BodyHandlers.discarding()));
     return eventually(() -> assertThat(run("return innerWidth")).isEqualTo((long) width));
   }
 
@@ -151,6 +195,18 @@ final class Browser implements AutoCloseable {
         element -> element.sendKeys(Keys.ENTER));
   }
 
+  Browser escape() {
+    new Actions(driver).sendKeys(Keys.ESCAPE).perform();
+    return this;
+  }
+
+  /** The text of each of these elements. */
+  List<String> texts(String selector) {
+    String script = "return [...document.querySelectorAll(arguments[0])].map((e) => e.textContent)";
+    return ((List<?>) requireNonNull(run(script, selector))).stream().map(String::valueOf).toList();
+  }
+
+  /** Fills in the first field of this name. */
   Browser submit(String input, String value) {
     return use(
         By.name(input),
@@ -174,14 +230,19 @@ final class Browser implements AutoCloseable {
         });
   }
 
-  /** In both widths. Also checks that the page fits, and that no data has become markup. */
+  /**
+   * In both widths. Also checks that the page fits, that no texts overlap, and that no data has
+   * become markup.
+   */
   Browser screenshot(String name) throws IOException {
     eventually(() -> assertThat(text("main")).doesNotContain("Loading"));
     Path folder = Files.createDirectories(Path.of("target", "console"));
     for (int width : List.of(NARROW, WIDE)) {
-      resize(width).showsWhole("html");
+      resize(width);
       Files.write(
           folder.resolve(name + "-" + width + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+      showsWhole("html");
+      assertThat((List<?>) run(OVERLAPS)).as("overlaps in %s at %d", name, width).isEmpty();
     }
     assertThat(text("body")).doesNotContain("undefined", "NaN");
     return lacks("body b");

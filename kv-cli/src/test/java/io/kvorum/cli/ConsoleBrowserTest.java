@@ -23,6 +23,8 @@ import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
+import io.kvorum.s3.S3Folder;
+import io.kvorum.s3.S3Server;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.process.Hosts;
 import io.kvorum.testkit.process.ProcessCluster;
@@ -30,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +42,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every view of the console, in Chromium, against three real nodes. */
@@ -208,15 +213,12 @@ final class ConsoleBrowserTest {
       visitDataAndJobs(page, kv, "full");
       page.press("Retry").screenshot("full-confirmation").press("Back").lacks("dialog");
       assertThat(mails(kv).statistics().deadLetters()).isEqualTo(2);
-      page.press("Retry").press("Retry the job").sees("#outcome", "first").sees("#jobs", "second");
-      page.press("second")
-          .press("Discard")
-          .press("Discard the job")
-          .sees("#jobs", "No job is dead");
+      page.press("Retry").press("Yes").sees("#outcome", "first").sees("#jobs", "second");
+      page.press("second").press("Discard").press("Yes").sees("#jobs", "No job is dead");
       page.press("Delayed")
           .press("later")
           .press("Cancel")
-          .press("Cancel the job")
+          .press("Yes")
           .sees("#jobs", "No job is delayed");
       page.press("Waiting").sees("#jobs", "first");
 
@@ -288,6 +290,114 @@ final class ConsoleBrowserTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs signals")
+  void aFrozenFollowerHasTheLagThatItsLeaderKnows() throws Exception {
+    Hosts hosts = Hosts.loopback(3);
+    try (Browser page = new Browser(folder, false);
+        ProcessCluster cluster =
+            ProcessCluster.start(
+                folder.resolve("nodes"), hosts, Duration.ofSeconds(4), Duration.ofSeconds(8))) {
+      String leader = cluster.awaitLeader();
+      String at = requireNonNull(hosts.addresses().get(leader));
+      page.open(serve("console", "--at", at)).sees("#problems .good", "No problems");
+      String frozen = cluster.others(leader).get(0);
+      cluster.pause(frozen);
+      try (KvorumClient client =
+          KvorumClient.builder().seeds(at).requestTimeout(PATIENCE).start()) {
+        IntStream.range(0, 100).forEach(i -> client.kv().put(new byte[] {1}, new byte[] {1}));
+      }
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(String.join(" ", page.texts("#nodes td, #nodes figcaption")))
+                      .containsPattern("silent lag 1\\d\\d .*in entries1\\d\\d"));
+      page.sees("#backups", "Unknown").screenshot("frozen-cluster");
+      assertThat(Run.of("status", "--at", at).out())
+          .containsPattern("behind." + frozen + ": 1\\d\\d")
+          .contains("backup_keeper: unknown");
+
+      cluster.pause(leader);
+      page.sees("#nodes figure + figure strong", "unknown").screenshot("frozen-leader");
+      cluster.resume(leader);
+      cluster.resume(frozen);
+    }
+  }
+
+  private static WebConsole consoleOf(LocalCluster cluster) {
+    List<String> nodes = List.of(cluster.address(cluster.awaitLeader().id()));
+    return new WebConsole(nodes, Connector.PLAIN, Advice.at(nodes), 0, false);
+  }
+
+  @Test
+  void theBackupsAreThoseOfThePresentFolder() throws Exception {
+    Path mount = Files.createFile(folder.resolve("mount"));
+    Path backups = mount.resolve("backups");
+    try (Browser page = new Browser(folder, false);
+        LocalCluster cluster =
+            LocalCluster.start(
+                folder.resolve("nodes"),
+                3,
+                node -> node.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4)));
+        WebConsole console = consoleOf(cluster)) {
+      page.open(console.address()).sees("#backups", "No node keeps backups");
+      cluster.running().forEach(node -> node.keepClusterBackups(backups, Duration.ofDays(1)));
+      KvNode node = cluster.awaitLeader();
+      await().atMost(PATIENCE).until(() -> node.backupStatus().orElseThrow().problem().isPresent());
+      page.reload().sees("#backups", "No backup has been written").screenshot("no-backup");
+      assertThat(page.text("main")).doesNotContain("Restorable", "can be restored");
+
+      Files.delete(mount);
+      Instant oldest = awaitOldest(node, Instant.EPOCH);
+      page.reload().sees("#backups", shown(oldest));
+      page.run("fetch = () => new Promise(() => {})");
+      page.has("#nodes.stale").run("const now = Date.now; Date.now = () => now() + 36e6");
+      page.sees("#backups .age", "10 h ago");
+
+      node.kv().put(new byte[] {1}, new byte[] {1});
+      Files.move(backups, folder.resolve("old"));
+      Instant renewed = awaitOldest(node, oldest);
+      page.reload().sees("#backups", shown(renewed)).sees("#problems", "No problems");
+      assertThat(page.text("#backups dd:last-child")).matches("n\\d");
+    }
+  }
+
+  private static Instant awaitOldest(KvNode node, Instant after) {
+    return await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofSeconds(1))
+        .until(
+            () ->
+                Instant.parse(
+                    node.cluster().diagnose().facts().getOrDefault("backup_oldest", "" + after)),
+            after::isBefore);
+  }
+
+  private static String shown(Instant time) {
+    return time.toString().substring(0, 19).replace('T', ' ') + " UTC";
+  }
+
+  @Test
+  void backupsInABucket(@TempDir Path ofServer) throws Exception {
+    try (Browser page = new Browser(folder, false);
+        S3Server bucket = S3Server.start(ofServer);
+        S3Folder backups = bucket.folder("shop").open();
+        LocalCluster cluster = LocalCluster.start(folder.resolve("nodes"), 1);
+        WebConsole console = consoleOf(cluster)) {
+      KvNode node = cluster.awaitLeader();
+      node.keepClusterBackups(backups.path(), Duration.ofDays(1));
+      Instant oldest = awaitOldest(node, Instant.EPOCH);
+      page.open(console.address()).sees("#backups", shown(oldest), "n1").screenshot("bucket");
+      assertThat(page.text("#backups")).doesNotContain("unknown");
+
+      bucket.close();
+      node.kv().put(new byte[] {1}, new byte[] {1});
+      page.sees("#problems", "Backups fail on n1", "s3://").screenshot("bucket-away");
+      assertThat(page.text("body")).doesNotContain(S3Server.ACCESS_KEY, S3Server.SECRET_KEY);
+    }
+  }
+
+  @Test
   void shardedAndOverTlsWithAReadOnlyCertificate() throws Exception {
     Path authorities =
         Files.writeString(
@@ -331,9 +441,9 @@ final class ConsoleBrowserTest {
           .screenshot("dark-cluster");
       visitDataAndJobs(page, node.kv(), "dark");
       page.press("Discard")
-          .press("Discard the job")
-          .sees("dialog", "the access rule does not allow")
-          .lacks("dialog :disabled")
+          .press("Yes")
+          .sees("#outcome", "was not changed", "the access rule does not allow")
+          .sees("#job", "dead")
           .screenshot("dark-refusal");
       assertThat(mails(node.kv()).statistics().deadLetters()).isEqualTo(2);
     }

@@ -7,18 +7,26 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.cli.console.WebConsole;
 import io.kvorum.cli.text.Advice;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.internal.tools.Connector;
+import io.kvorum.records.JobState;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +42,7 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String OWN_PROCESS = ", pid " + ProcessHandle.current().pid();
 
-  record Note(String id, String text) {}
+  record Note(String id, @Nullable String text) {}
 
   private Browser page;
   private WebConsole console;
@@ -97,7 +105,11 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
   void anEmptyPageIsNotAnEmptyList() {
     table("paged", 51);
     open("rows?table=paged").sees("#size", "51 rows").press("Next page").sees("#rows", "150");
-    page.press("Previous page").sees("#rows", "100").press("Next page").sees("#rows", "150");
+    page.reload()
+        .press("Previous page")
+        .sees("#rows", "100")
+        .press("Next page")
+        .sees("#rows", "150");
     run(0, "tables delete paged 150");
     page.reload().sees("#rows", "No more rows").press("First page").sees("#rows", "149");
 
@@ -113,15 +125,187 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
       kv.put(("spaces/" + key).getBytes(UTF_8), new byte[] {'v'});
     }
     open("keys?prefix=spaces/").sees("#keys", "spaces/a  b", "spaces/a b").screenshot("spaces");
-    String widths =
-        "return [...document.querySelectorAll(arguments[0])].map((each) => each.offsetWidth)";
-    assertThat((List<?>) page.run(widths, "#keys td a")).hasSize(4).doesNotHaveDuplicates();
+    assertThat(page.texts("#keys td a")).hasSize(4).contains("\"spaces/a \"");
+  }
 
-    table("spaced", 0).put(new Note(" lead", "trail "));
-    open("rows?table=spaced").sees("#rows", "lead");
-    assertThat((List<?>) page.run(widths, "#rows .spaces"))
-        .hasSize(2)
-        .noneMatch(width -> width.equals(0L));
+  @Test
+  void differentValuesLookDifferentAndCanBePastedBack() throws IOException {
+    List<String> texts =
+        Arrays.asList(
+            "\t", "\\u0009", "\\t", "", "\"\"", "null", null, " a", "a", "a\u00a0", "a\n",
+            "a\u200b");
+    Table<String, Note> table = table("odd", 0);
+    for (int i = 0; i < texts.size(); i++) {
+      table.put(new Note("k" + (10 + i), texts.get(i)));
+    }
+    open("rows?table=odd").sees("#rows", "k21").screenshot("odd-values");
+    List<String> shown = page.texts("#rows td + td");
+    assertThat(shown).hasSameSizeAs(texts).doesNotHaveDuplicates().doesNotContain("");
+    for (int i = 0; i < texts.size(); i++) {
+      page.submit("v0", " " + shown.get(i) + " ").sees("#rows", "k" + (10 + i));
+      assertThat(page.texts("#rows td a")).containsExactly("k" + (10 + i));
+      open("rows?table=odd").sees("#rows", "k10", "k21");
+    }
+
+    table.put(new Note(" a\\", "spaced key"));
+    page.reload().sees("#rows", "spaced key").submit("key", page.texts("#rows td a").get(0));
+    page.sees("#row", "spaced key");
+
+    WorkQueue.builder("odd-jobs", Note.class).open(kv).enqueueIfAbsent("j\t1", new Note("1", "it"));
+    open("queue?queue=odd-jobs&state=waiting").sees("#jobs", "j\\t1");
+    page.submit("id", " j\\t1 ").sees("#job", "\"it\"");
+  }
+
+  record Seat(String hall, int number) {}
+
+  record Booking(Seat seat, Instant at) {}
+
+  @Test
+  void aCompositeKeyAndATimeCanBePastedBack() throws IOException {
+    Table.builder("bookings", Booking.class, "seat", Seat.class)
+        .index("by-time", "at")
+        .open(kv)
+        .putAll(
+            List.of(
+                new Booking(new Seat("a\\b", 7), Instant.parse("2030-01-02T03:04:05Z")),
+                new Booking(new Seat("other", 8), Instant.EPOCH)));
+    open("rows?table=bookings")
+        .sees("#schema", "{\"hall\": String, \"number\": int}")
+        .sees("#rows", "other")
+        .screenshot("composite-key");
+    page.submit("v0", "2030-01-02 03:04:05 UTC").sees("h1", "by-time").sees("#rows", "2030");
+    assertThat(page.text("#rows")).doesNotContain("other");
+    page.submit("key", " " + page.text("#rows td a")).sees("#row", "2030-01-02T03:04:05Z");
+  }
+
+  @Test
+  void aLongValueShowsItsChangeAndOpensWhole() throws IOException {
+    Table<String, Note> table = table("essays", 0);
+    String text = "Once " + "upon a time ".repeat(3_000);
+    table.put(new Note("1", text + "old end"));
+    long before = kv.readTimestamp(KeyRange.all(), ReadOptions.linearizable());
+    table.put(new Note("1", text + "new end"));
+    open("row?table=essays&key=1&at=" + before)
+        .sees("#row", "old end", "new end")
+        .screenshot("long-value");
+    page.press("Show long").sees("#row", text + "old end", text + "new end");
+    open("keys?prefix=essays/row/")
+        .press("essays/row/1")
+        .press("Show long")
+        .sees("#value", "new end");
+  }
+
+  @Test
+  void aMinuteAgoCountsFromTheClick() {
+    table("clocked", 1);
+    open("row?table=clocked&key=100")
+        .reload()
+        .sees("#row", "1 min ago")
+        .has("#health .badge:not(.quiet)");
+    Instant before = Instant.now();
+    Object address =
+        page.run(
+            """
+            const now = Date.now;
+            Date.now = () => now() + 36e5; // an hour passes without an answer
+            [...document.querySelectorAll("#row button")][1].click();
+            Date.now = now;
+            return new URLSearchParams(location.hash).get("at");
+            """);
+    assertThat(Instant.parse(String.valueOf(address))).isAfter(before.plus(Duration.ofMinutes(50)));
+  }
+
+  @Test
+  void allTablesAndLocksCanBeReached() throws IOException {
+    IntStream.range(100, 210).forEach(i -> table("zz" + i, 0));
+    open("data").submit("prefix", "zz").sees("#tables", "zz100", "zz149");
+    page.press("Next page").sees("#tables", "zz150", "zz199").press("Next page");
+    page.sees("#tables", "zz200", "zz209").submit("prefix", "zz17").sees("#tables", "zz170");
+    assertThat(page.texts("#tables td a")).hasSize(10);
+    kv.deletePrefix("zz".getBytes(UTF_8));
+
+    try (KvorumClient client = KvorumClient.builder().seeds(address).start();
+        Lease lease = Lease.open(client.kv(), PATIENCE);
+        Lease ofNode = Lease.open(kv, PATIENCE)) {
+      IntStream.range(100, 210).forEach(i -> assertThat(lease.tryLock("order/" + i)).isNotNull());
+      assertThat(ofNode.tryLock("report")).isNotNull();
+      CompletableFuture<HeldLock> unused = ofNode.lockAsync("order/205", PATIENCE);
+      open("cluster").sees("#locks", "order/100", "order/149", OWN_PROCESS).press("Next page");
+      page.sees("#locks", "order/150", "order/199");
+      assertThat(page.text("#locks")).doesNotContain("waits");
+      page.press("Next page").sees("#locks", "order/209", "waits", "report").screenshot("locks");
+      assertThat(page.texts("#locks td:nth-child(3)")).allMatch(text -> text.contains(OWN_PROCESS));
+      page.submit("prefix", "rep").sees("#locks tbody > :first-child", "report");
+      assertThat(page.text("#locks")).doesNotContain("order");
+      assertThat(output(0, "locks list --prefix=order/100")).contains(OWN_PROCESS);
+    }
+  }
+
+  @Test
+  void failingJobsAreFoundBehindOthersAndRunNow() throws IOException {
+    Duration hour = Duration.ofHours(1);
+    WorkQueue<Note> queue = WorkQueue.builder("hooks", Note.class).backoff(hour, hour).open(kv);
+    enqueue(queue, 25);
+    try (Workers workers = queue.work(4, job -> deliver())) {
+      await()
+          .atMost(PATIENCE)
+          .until(() -> queue.jobs(JobState.DELAYED, null, 99).items().size() == 25);
+    }
+    kv.transact(
+        tx ->
+            IntStream.range(0, 1_000)
+                .mapToObj(i -> queue.in(tx).enqueue(new Note("", ""), Duration.ofMinutes(30)))
+                .toList());
+    open("queue?queue=hooks").sees("#states [aria-current]", "Failing 25").sees("#jobs", "451");
+    page.submit("id", "j100").press("Retry").press("Yes").sees("#outcome", "Retried the job j100");
+    assertThat(queue.find("j100").orElseThrow().state()).isEqualTo(JobState.WAITING);
+
+    page.press("Failing").press("Retry all").screenshot("retry-all").press("Yes");
+    page.sees("#outcome", "Retried 25 jobs").sees("#states", "Waiting 25", "Delayed 1,000");
+    try (Workers workers = queue.work(4, job -> job.giveUp("410 Gone"))) {
+      page.press("Dead").sees("#states", "Failing 0", "Dead 25").sees("#jobs", "410 Gone");
+    }
+  }
+
+  /** Runs a script after the answer to each change has arrived. It knows the change's number. */
+  private void afterEachChange(String script) {
+    page.run(
+        """
+        const plain = fetch;
+        let number = 0;
+        fetch = async (url, options) => {
+          const answer = await plain(url, options);
+          if (options.method === "POST" && ++number) { @ }
+          return answer;
+        };
+        """
+            .replace("@", script));
+  }
+
+  @Test
+  void aRunPassesOverAHandledJobAndReportsAStop() throws IOException {
+    WorkQueue<Note> queue = deadJobs("shared", 6);
+    open("queue?queue=shared&state=dead").reload().press("Retry these 6");
+    queue.discard("j101");
+    afterEachChange("if (number === 3) await new Promise((go) => { window.resume = go; });");
+    page.press("Yes").sees("dialog", "2 of 6");
+    await().atMost(PATIENCE).until(() -> Boolean.TRUE.equals(page.run("return !!window.resume")));
+    page.escape().lacks("dialog").run("resume()");
+    page.sees("#outcome", "Retried 2 jobs", "Passed over 1 job", "Left 3 jobs")
+        .sees("#jobs", "Retry these 3")
+        .screenshot("stopped-run");
+    assertThat(queue.statistics().deadLetters()).isEqualTo(3);
+  }
+
+  @Test
+  void aLostAnswerIsAnUnknownOutcome() throws IOException {
+    deadJobs("lost", 1);
+    open("job?queue=lost&id=j100").reload().sees("#job", "dead");
+    afterEachChange("throw new TypeError('Failed to fetch');");
+    page.press("Retry").press("Yes").sees("#outcome", "j100 is unknown").sees("#job", "waiting");
+    assertThat(page.screenshot("lost-answer").texts("button"))
+        .noneMatch(text -> text.contains("Retry"));
+    page.reload();
   }
 
   @Test
@@ -216,8 +400,8 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
   void aChangeIsConfirmedOnThePageWhereItBegan() {
     WorkQueue<Note> queue = deadJobs("retried", 53);
     open("queue?queue=retried").press("Next page").press("j150");
-    page.press("Retry").press("Retry the job").sees("#outcome", "j150").sees("#jobs", "j151");
-    page.press("Retry these 2").press("Retry the jobs").sees("#outcome", "2 jobs");
+    page.press("Retry").press("Yes").sees("#outcome", "j150").sees("#jobs", "j151");
+    page.press("Retry these 2").press("Yes").sees("#outcome", "2 jobs");
     assertThat(queue.statistics().deadLetters()).isEqualTo(50);
     page.sees("#states", "Waiting 3");
   }

@@ -8,7 +8,6 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.records.internal.Json;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -22,8 +21,10 @@ final class Answers {
   /** The characters of a value in a view of its own. */
   static final int FULL = 16_384;
 
+  static final int WHOLE = Integer.MAX_VALUE;
+  static final char ELLIPSIS = '\u2026';
   static final int LIST_ITEMS = 100;
-  private static final int PAGE_ITEMS = 50;
+  static final int PAGE_ITEMS = 50;
   private static final int PAGE_BYTES = 1 << 20;
 
   /** Reads a page of a listing. */
@@ -73,29 +74,21 @@ final class Answers {
     return new KvPage<>(items, token);
   }
 
-  /** The start of a string, or of the JSON of another tree, with invisible characters escaped. */
+  /** The start of a message, or of the JSON of another tree, with control characters escaped. */
   static @Nullable String text(@Nullable Object value, int length) {
-    if (value == null) {
-      return null;
-    }
-    String text = value instanceof String string ? string : Json.text(value);
-    if (text.length() > length) {
-      text =
-          text.substring(0, Character.isLowSurrogate(text.charAt(length)) ? length - 1 : length)
-              + '\u2026';
-    }
-    return Shown.json(text);
+    return value == null ? null : Shown.json(cut(plain(value), length));
   }
 
-  /** The start of a key or value, as {@code kv scan} prints it. */
-  static String bytes(byte[] value, int length) {
-    if (value.length <= length) {
-      return Shown.bytes(value);
-    }
-    int end = length;
-    while (end > length - 3 && (value[end] & 0xC0) == 0x80) {
-      end--; // within a character of UTF-8
-    }
-    return Shown.bytes(Arrays.copyOf(value, end)) + '\u2026';
+  static String plain(Object value) {
+    return value instanceof String string ? string : Json.text(value);
+  }
+
+  static String cut(String text, int length) {
+    return text.length() <= length ? text : text.substring(0, boundary(text, length)) + ELLIPSIS;
+  }
+
+  /** The start of the character at an index. */
+  static int boundary(String text, int index) {
+    return Character.isLowSurrogate(text.charAt(index)) ? index - 1 : index;
   }
 }

@@ -2,17 +2,23 @@
 package io.kvorum.cli.console;
 
 import static io.kvorum.cli.console.Answers.object;
+import static java.util.Objects.requireNonNullElse;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.lock.LockKeys;
+import io.kvorum.api.internal.lock.LockKeys.SeatKey;
 import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.locks.LockClaim;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.tools.Problems;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Findings;
+import io.kvorum.records.internal.tools.Schemas;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The problems, backups and locks of the cluster. */
 record ClusterViews(Connection connection, Advice advice) {
-  private static final int MAX_LOCK_KEYS = 2_000;
+  /** Bounds the reads of a page: a seat may be free. */
+  private static final int MAX_SEATS = 2_000;
+
+  private static final int MAX_WAITERS = 200;
 
   /** Without a place, the page links the nodes that the text names. */
   private record Problem(String text, boolean isCritical, @Nullable Object place) {
@@ -44,9 +53,12 @@ record ClusterViews(Connection connection, Advice advice) {
     for (String text : found.diagnosis().problems()) {
       problems.add(new Problem(text, found.isCritical(text), place(found.area(text))));
     }
+    String doubt = "";
     try {
       Findings findings = new Findings(connection.schemas());
-      List<Description> all = findings.search().found();
+      Schemas.Search search = findings.search();
+      doubt = search.isComplete() ? "" : Findings.UNSEARCHED;
+      List<Description> all = search.found();
       for (Findings.Finding each :
           findings.find(all, Instant.ofEpochMilli(connection.member().millis()))) {
         boolean isQueue =
@@ -59,6 +71,7 @@ record ClusterViews(Connection connection, Advice advice) {
     }
     return object()
         .with("problems", Answers.list(problems, true, problem -> problem.describe(advice)))
+        .with("unsearched", doubt)
         .with("backups", found.diagnosis().facts());
   }
 
@@ -87,23 +100,64 @@ record ClusterViews(Connection connection, Advice advice) {
     return object().with("label", label).with("view", view).with("query", query);
   }
 
-  Object locks() {
+  /** The holders of one page of locks, and their first waiters. */
+  Object locks(Query query) {
+    String prefix = Codec.utf8().decode(query.prefix());
+    String from = Codec.utf8().decode(requireNonNullElse(query.page().start(), new byte[0]));
+    ReadOptions at = Snapshot.newest(connection.kv(), LockKeys.ALL).options();
     List<LockClaim> claims = new ArrayList<>();
-    int keys = 0;
-    try (MvccCursor cursor = connection.kv().openCursor(LockKeys.ALL, ReadOptions.linearizable())) {
-      for (; keys < MAX_LOCK_KEYS && cursor.next(); keys++) {
+    String next = addHolders(from, prefix, at, claims);
+    byte[] end = next == null ? LockKeys.TICKETS.end() : LockKeys.queue(next, 0).start();
+    boolean isCut =
+        addWaiters(KeyRange.of(LockKeys.queue(from, 0).start(), end), prefix, at, claims);
+    claims.sort(LockClaim.ORDER);
+    return Answers.page(
+            new KvPage<>(claims, next == null ? null : Query.refOf(Codec.utf8().encode(next))),
+            claim ->
+                object()
+                    .with("lock", Literal.of(claim.lock(), Answers.FULL))
+                    .with("holder", Literal.of(claim.holder(), Answers.BRIEF))
+                    .with("holds", claim.holds())
+                    .with("since", claim.since() == 0 ? null : claim.time()))
+        .with("isCut", isCut);
+  }
+
+  /** Returns the first lock of the next page, if there is one. A page splits no semaphore. */
+  private @Nullable String addHolders(
+      String from, String prefix, ReadOptions at, List<LockClaim> claims) {
+    KeyRange seats = KeyRange.of(LockKeys.seats(from).start(), LockKeys.SEATS.end());
+    try (MvccCursor cursor = connection.kv().openCursor(seats, at)) {
+      String last = from;
+      for (int keys = 0; cursor.next(); keys++) {
+        SeatKey seat = SeatKey.decode(cursor.key());
+        String lock = seat == null ? last : seat.lock();
+        if (!lock.startsWith(prefix)) {
+          break;
+        } else if (!lock.equals(last)
+            && (claims.size() >= Answers.PAGE_ITEMS || keys >= MAX_SEATS)) {
+          return lock;
+        }
+        last = lock;
         Optional.ofNullable(LockClaim.at(cursor, cursor.expireAt())).ifPresent(claims::add);
       }
+      return null;
     }
-    claims.sort(LockClaim.ORDER);
-    return Answers.list(
-        claims,
-        keys < MAX_LOCK_KEYS,
-        claim ->
-            object()
-                .with("lock", Answers.text(claim.lock(), Answers.BRIEF))
-                .with("holder", Answers.text(claim.holder(), Answers.BRIEF))
-                .with("holds", claim.holds())
-                .with("since", claim.time()));
+  }
+
+  /** Returns whether there are more. */
+  private boolean addWaiters(
+      KeyRange tickets, String prefix, ReadOptions at, List<LockClaim> claims) {
+    try (MvccCursor cursor = connection.kv().openCursor(tickets, at)) {
+      for (int keys = 0; cursor.next(); keys++) {
+        LockClaim waiter = LockClaim.at(cursor, cursor.expireAt());
+        if (waiter != null && !waiter.lock().startsWith(prefix)) {
+          break;
+        } else if (keys == MAX_WAITERS) {
+          return true;
+        }
+        Optional.ofNullable(waiter).ifPresent(claims::add);
+      }
+      return false;
+    }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.console;
 
+import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.raft.internal.tools.AdminClient;
@@ -37,13 +38,14 @@ record Connection(RunningMember member, AdminClient admin) implements AutoClosea
     return Schemas.of(kv());
   }
 
-  /** Lists either the queues or the tables. */
-  Object list(boolean queues, Function<Description, ?> describe) {
-    Schemas.Search search = new Findings(schemas()).search();
-    return Answers.list(
-        search.found().stream().filter(each -> each.isQueue() == queues).toList(),
-        search.isComplete(),
-        describe);
+  /** One page of either the queues or the tables. */
+  Object list(Query query, boolean queues, Function<Description, ?> describe) {
+    Schemas.Search search =
+        new Findings(schemas())
+            .search(query.page(), each -> each.isQueue() == queues, Answers.PAGE_ITEMS);
+    byte[] next = search.next();
+    return Answers.page(
+        new KvPage<>(search.found(), next == null ? null : Query.refOf(next)), describe);
   }
 
   @Override

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
@@ -133,6 +134,10 @@ final class ConsoleServer implements AutoCloseable {
           JsonObject.text(call.answer(Query.parse(exchange.getRequestURI().getRawQuery()))));
     } catch (IllegalArgumentException | InvalidInputException | FieldException e) {
       return new Reply(400, String.valueOf(e.getMessage()));
+    } catch (JobViews.StateChangedException e) {
+      return new Reply(409, String.valueOf(e.getMessage()));
+    } catch (OutcomeUnknownException e) {
+      return new Reply(504, "the cluster has not answered in time");
     } catch (UnavailableException e) {
       return new Reply(
           503,

@@ -6,6 +6,7 @@ import static io.kvorum.cli.console.Answers.FULL;
 import static io.kvorum.cli.console.Answers.object;
 import static io.kvorum.cli.console.Answers.text;
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
@@ -16,12 +17,13 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.cli.data.MomentOptions;
+import io.kvorum.cli.data.Times;
 import io.kvorum.cli.entries.InvalidInputException;
-import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.internal.tools.PrefixSize;
 import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Rows;
+import java.nio.CharBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,10 +32,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Prefixes, keys, tables and rows. */
 record DataViews(Connection connection) {
+  private static final String RECORD = "record";
+
+  /** A reader would not find a difference after so many characters. */
+  private static final int FAR = 1_000;
 
   /** A row at one timestamp. It has no fields if it does not exist. */
   private record Version(Map<String, Object> fields, @Nullable Instant expiry) {}
@@ -49,7 +56,7 @@ record DataViews(Connection connection) {
         true,
         size ->
             object()
-                .with("prefix", Shown.bytes(size.prefix()))
+                .with("prefix", Literal.ofBytes(size.prefix(), Answers.WHOLE))
                 .with("keys", size.keys())
                 .with("bytes", size.bytes())
                 .with("isEstimate", size.isEstimate()));
@@ -69,11 +76,11 @@ record DataViews(Connection connection) {
     byte[] key = query.ref();
     Snapshot snapshot = Snapshot.newest(connection.kv(), KeyRange.only(key));
     List<KeyValue> found = connection.kv().getAll(List.of(key), snapshot.options());
-    return found.isEmpty() ? null : describe(found.get(0), snapshot.expiry(key), FULL);
+    return found.isEmpty() ? null : describe(found.get(0), snapshot.expiry(key), query.length());
   }
 
-  Object tables() {
-    return connection.list(false, DataViews::describe);
+  Object tables(Query query) {
+    return connection.list(query, false, DataViews::describe);
   }
 
   Object schema(Query query) {
@@ -103,7 +110,7 @@ record DataViews(Connection connection) {
             "cannot search the index: a field was skipped; fill in the fields from the left,"
                 + " without gaps");
       }
-      rows = rows.under(value);
+      rows = rows.under(indexValue(table.description(), index, i, value));
     }
     KvPage<Rows.Row> page = Answers.read(query, rows.with(snapshot.options()));
     Function<byte[], @Nullable Instant> expiry =
@@ -115,7 +122,7 @@ record DataViews(Connection connection) {
             row ->
                 object()
                     .with("ref", Query.refOf(row.key()))
-                    .with("key", text(row.keyText(), BRIEF))
+                    .with("key", keyText(table.description(), row))
                     .with("expiry", expiry.apply(row.storeKey()))
                     .with("cells", cells(table.description(), row)))
         .with("schema", describe(table.description()));
@@ -125,7 +132,10 @@ record DataViews(Connection connection) {
   Object row(Query query) {
     Rows table = table(query);
     Description schema = table.description();
-    byte[] key = query.optional("ref") == null ? table.key(query.required("key")) : query.ref();
+    byte[] key =
+        query.optional("ref") == null
+            ? table.key(read(keyField(schema).type(), query.required("key")))
+            : query.ref();
     Version now = version(schema, key, Snapshot.newest(connection.kv(), schema.keys()));
     Version earlier = now;
     Instant compared = null;
@@ -149,15 +159,15 @@ record DataViews(Connection connection) {
     for (String name : (now.fields().isEmpty() ? earlier : now).fields().keySet()) {
       Object value = now.fields().get(name);
       Object old = earlier.fields().get(name);
+      int from = query.length() == FULL ? nearDifference(value, old) : 0;
       fields.add(
           object()
               .with("name", name)
-              .with("now", text(value, FULL))
-              .with("earlier", text(old, FULL))
+              .with("now", part(value, from, query.length()))
+              .with("earlier", part(old, from, query.length()))
               .with("differs", !Objects.equals(value, old)));
     }
     return object()
-        .with("clock", connection.member().millis())
         .with("at", compared)
         .with("exists", !now.fields().isEmpty())
         .with("existed", !earlier.fields().isEmpty())
@@ -165,6 +175,78 @@ record DataViews(Connection connection) {
         .with("earlierExpiry", earlier.expiry())
         .with("error", error)
         .with("fields", fields);
+  }
+
+  /** Where to begin showing two values, so that their first difference is in sight. */
+  private static int nearDifference(@Nullable Object value, @Nullable Object old) {
+    if (value == null || old == null) {
+      return 0;
+    }
+    String text = Answers.plain(value);
+    int differs = CharBuffer.wrap(text).mismatch(CharBuffer.wrap(Answers.plain(old)));
+    return differs < FAR ? 0 : Answers.boundary(text, differs - BRIEF);
+  }
+
+  private static @Nullable String part(@Nullable Object value, int from, int length) {
+    if (value == null || from == 0) {
+      return Literal.ofValue(value, length);
+    }
+    String rest = Answers.ELLIPSIS + Answers.plain(value).substring(from);
+    return value instanceof String ? Literal.of(rest, length) : text(rest, length);
+  }
+
+  private static Description.Field keyField(Description table) {
+    return field(table.fields(), requireNonNull(table.keyField()));
+  }
+
+  private static Description.Field field(List<Description.Field> fields, String name) {
+    return fields.stream()
+        .filter(field -> field.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new InvalidInputException("there is no field " + name));
+  }
+
+  private static @Nullable String keyText(Description table, Rows.Row row) {
+    return keyField(table).type().equals(RECORD)
+        ? text(row.keyText(), BRIEF)
+        : Literal.of(row.keyText(), BRIEF);
+  }
+
+  private static @Nullable String indexValue(
+      Description table, String index, int position, String shown) {
+    String path =
+        table.indexes().stream()
+            .filter(each -> each.name().equals(index))
+            .flatMap(each -> each.fields().stream().skip(position))
+            .findFirst()
+            .orElseThrow(() -> new InvalidInputException("the index has too few fields"));
+    List<Description.Field> fields = table.fields();
+    String type = "";
+    for (String name : path.replaceAll("^lower\\(|\\)$|\\[]", "").split("\\.", -1)) {
+      type = field(fields, name).type();
+      fields = field(fields, name).fields();
+    }
+    return shown.strip().equals(Literal.NULL) ? null : read(type, shown);
+  }
+
+  /** A value of this type, or an element of it, as {@link Rows} takes it. */
+  private static String read(String type, String shown) {
+    if (type.equals(RECORD)) {
+      return shown; // JSON has escapes of its own
+    }
+    return type.contains("Instant") && shown.contains("UTC")
+        ? Times.parse(shown).toString()
+        : Literal.read(shown);
+  }
+
+  /** The JSON of a composite key with its types in the place of values; null for a simple key. */
+  private static @Nullable String formOf(Description.Field key) {
+    if (!key.type().equals(RECORD)) {
+      return null;
+    }
+    return key.fields().stream()
+        .map(part -> '"' + part.name() + "\": " + requireNonNullElse(formOf(part), part.type()))
+        .collect(Collectors.joining(", ", "{", "}"));
   }
 
   private Version version(Description table, byte[] key, Snapshot snapshot) {
@@ -197,7 +279,7 @@ record DataViews(Connection connection) {
       return table.fields().stream()
           .map(Description.Field::name)
           .filter(name -> !name.equals(table.keyField()))
-          .map(name -> text(fields.get(name), BRIEF))
+          .map(name -> Literal.ofValue(fields.get(name), BRIEF))
           .toList();
     } catch (CodecException damaged) {
       return null;
@@ -207,10 +289,10 @@ record DataViews(Connection connection) {
   private static Object describe(KeyValue entry, @Nullable Instant expiry, int length) {
     return object()
         .with("ref", Query.refOf(entry.key()))
-        .with("key", Answers.bytes(entry.key(), length))
+        .with("key", Literal.ofBytes(entry.key(), length))
         .with("bytes", entry.valueLength())
         .with("expiry", expiry)
-        .with("value", entry.isLarge() ? null : Answers.bytes(entry.value(), length));
+        .with("value", entry.isLarge() ? null : Literal.ofBytes(entry.value(), length));
   }
 
   private static Object describe(Description table) {
@@ -231,6 +313,7 @@ record DataViews(Connection connection) {
     return object()
         .with("name", table.name())
         .with("key", table.keyField())
+        .with("keyForm", table.fields().isEmpty() ? null : formOf(keyField(table)))
         .with("isClosed", table.isClosed())
         .with("fields", fields)
         .with("indexes", indexes);

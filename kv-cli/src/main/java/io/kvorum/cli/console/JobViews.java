@@ -3,6 +3,7 @@ package io.kvorum.cli.console;
 
 import static io.kvorum.cli.console.Answers.BRIEF;
 import static io.kvorum.cli.console.Answers.FULL;
+import static io.kvorum.cli.console.Answers.WHOLE;
 import static io.kvorum.cli.console.Answers.object;
 import static io.kvorum.cli.console.Answers.text;
 import static java.util.Objects.requireNonNull;
@@ -11,7 +12,6 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ProcessName;
 import io.kvorum.cli.data.AuditedWrites;
-import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.raft.internal.tools.Wording;
@@ -36,49 +36,69 @@ record JobViews(Connection connection, boolean allowsChanges) {
   /** The characters of an error in a list. */
   private static final int ERROR = 400;
 
+  private static final int MAX_WORST = 20;
+
+  /** The most jobs that one action of the page changes. */
+  private static final int MAX_CHANGED = 10_000;
+
   private interface Change {
     boolean apply(Jobs jobs, Transaction tx, String id);
   }
 
-  Object queues() {
-    return connection.list(true, queue -> status(queue, connection.schemas().queue(queue.name())));
+  /** A change no longer applies to its job. */
+  static final class StateChangedException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    StateChangedException() {
+      super("Nothing was changed: the job is gone, or its state has changed.");
+    }
+  }
+
+  Object queues(Query query) {
+    return connection.list(
+        query, true, queue -> status(queue, connection.schemas().queue(queue.name())));
   }
 
   Object queue(Query query) {
     Jobs jobs = open(query);
-    List<?> workers =
-        jobs.workers().stream()
-            .limit(Answers.LIST_ITEMS)
-            .map(
+    return object()
+        .with("status", status(description(query), jobs))
+        .with(
+            "workers",
+            Answers.list(
+                jobs.workers(),
+                true,
                 each ->
                     object()
                         .with("name", name(each.process(), each.id()))
                         .with("jobs", each.jobs())
                         .with("heartbeat", each.lastHeartbeat())
-                        .with("isAlive", each.isAlive()))
-            .toList();
-    List<?> recurring =
-        jobs.recurring().stream()
-            .limit(Answers.LIST_ITEMS)
-            .map(
+                        .with("isAlive", each.isAlive())))
+        .with(
+            "recurring",
+            Answers.list(
+                jobs.recurring(),
+                true,
                 each ->
                     object()
                         .with("name", each.name())
                         .with("schedule", each.schedule())
                         .with("next", each.next())
-                        .with("payload", text(each.json(), BRIEF)))
-            .toList();
+                        .with("payload", text(each.json(), BRIEF))));
+  }
+
+  Object failingIds(Query query) {
+    List<String> ids = open(query).failingIds().limit(MAX_CHANGED + 1).toList();
     return object()
-        .with("status", status(description(query), jobs))
-        .with("workers", workers)
-        .with("recurring", recurring);
+        .with("items", ids.stream().limit(MAX_CHANGED).map(id -> Literal.of(id, WHOLE)).toList())
+        .with("isCut", ids.size() > MAX_CHANGED);
   }
 
   Object jobs(Query query) {
     Jobs jobs = open(query);
     if (query.required("state").equals(FAILING)) {
       JobCounts counts = jobs.counts();
-      List<JobEntry> worst = jobs.failing().limit(20).toList();
+      List<JobEntry> worst = jobs.failing().limit(MAX_WORST).toList();
       boolean isComplete = counts.failing().isExact() && counts.failing().value() == worst.size();
       return Answers.list(worst, isComplete, job -> describe(job, BRIEF));
     }
@@ -90,14 +110,17 @@ record JobViews(Connection connection, boolean allowsChanges) {
   }
 
   @Nullable Object job(Query query) {
-    return open(query).find(query.required("id")).map(job -> describe(job, FULL)).orElse(null);
+    return open(query)
+        .find(Literal.read(query.required("id")))
+        .map(job -> describe(job, WHOLE))
+        .orElse(null);
   }
 
   Map<String, ConsoleServer.Call> changes() {
     return allowsChanges
         ? Map.of(
             "api/retry",
-            query -> change("retry-jobs", Jobs::retry, query),
+            query -> change("retry-jobs", retry(query.optional("state")), query),
             "api/discard",
             query -> change("discard-jobs", Jobs::discard, query),
             "api/cancel",
@@ -105,9 +128,16 @@ record JobViews(Connection connection, boolean allowsChanges) {
         : Map.of();
   }
 
+  /** Given the state that the page has shown, it leaves a job alone that someone has handled. */
+  private static Change retry(@Nullable String state) {
+    boolean isDead = name(JobState.DEAD).equals(state);
+    return (jobs, tx, id) ->
+        ((state == null || isDead) && jobs.retry(tx, id)) || (!isDead && jobs.retryFailing(tx, id));
+  }
+
   private long change(String action, Change change, Query query) {
     Jobs jobs = open(query);
-    String id = query.required("id");
+    String id = Literal.read(query.required("id"));
     KeyRange keys = description(query).keys();
     CommandEvent event =
         CommandEvent.of(action).with("prefix", requireNonNull(keys.start())).with("jobs", id);
@@ -116,8 +146,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
             event,
             tx -> {
               if (!change.apply(jobs, tx, id)) {
-                throw new InvalidInputException(
-                    "Nothing was changed: the job is gone, or its state has changed.");
+                throw new StateChangedException();
               }
             })
         .orElseThrow()
@@ -164,13 +193,14 @@ record JobViews(Connection connection, boolean allowsChanges) {
     List<String> actions =
         switch (job.state()) {
           case DEAD -> List.of("retry", "discard");
-          case WAITING, DELAYED, BLOCKED -> List.of("cancel");
+          case WAITING, DELAYED, BLOCKED ->
+              job.attempts() > 0 ? List.of("retry", "cancel") : List.of("cancel");
           case RUNNING -> List.of();
         };
     JobFailure failure = job.failure();
     String error = job.error() == null ? null : job.error().replace("\t", "    ");
     return object()
-        .with("id", job.id())
+        .with("id", Literal.of(job.id(), WHOLE))
         .with("state", name(job.state()))
         .with("due", job.dueAt())
         .with("attempts", job.attempts())
@@ -182,7 +212,7 @@ record JobViews(Connection connection, boolean allowsChanges) {
         .with("failingSince", failure == null ? null : failure.since())
         .with("worker", name(job.process(), job.worker()))
         .with("startedAt", job.startedAt())
-        .with("orderingKey", text(job.orderingKey(), length))
+        .with("orderingKey", Literal.ofValue(job.orderingKey(), length))
         .with("headers", job.headers().isEmpty() ? null : text(job.headers(), length))
         .with("actions", allowsChanges ? actions : List.of());
   }

@@ -8,6 +8,7 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.internal.tools.AdminClient;
 import io.kvorum.raft.internal.tools.Wording;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -86,8 +87,14 @@ final class NodeSurvey {
                     .with("address", asked.get(id))
                     .with("error", report.error())
                     .with("facts", report.facts())));
+    String clock = newest(first).facts().get("clock");
     return object()
         .with("millis", millis)
+        .with(
+            "clock",
+            clock == null
+                ? null
+                : Instant.parse(clock).plusMillis(System.currentTimeMillis() - millis))
         .with("nodes", shown)
         .with(
             "groups",
@@ -162,14 +169,19 @@ final class NodeSurvey {
   private static Object describe(String name, Map<String, Report> group) {
     Report newest = newest(group);
     long committed = newest.number("committed");
-    JsonObject lags = object();
-    newest.members().keySet().forEach(id -> lags.with(id, null));
-    group.forEach(
-        (id, report) ->
-            lags.with(
-                id,
-                report.error() == null ? Math.max(0, committed - report.number("applied")) : null));
     String leader = newest.facts().getOrDefault("leader", "none");
+    Map<String, String> ofLeader = group.getOrDefault(leader, newest).facts();
+    JsonObject lags = object();
+    for (String id : newest.members().keySet()) { // of a silent node, only its leader knows
+      String behind = ofLeader.get("behind." + id);
+      lags.with(id, behind == null ? null : Long.valueOf(behind));
+    }
+    group.forEach(
+        (id, report) -> {
+          if (report.error() == null) {
+            lags.with(id, Math.max(0, committed - report.number("applied")));
+          }
+        });
     return object()
         .with("name", name)
         .with("leader", leader.equals("none") ? null : leader)

@@ -3,7 +3,7 @@ package io.kvorum.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.cli.text.Shown;
+import io.kvorum.api.KeyRange;
 import java.net.URLDecoder;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -38,7 +38,19 @@ record Query(Map<String, String> values) {
   }
 
   byte[] prefix() {
-    return Shown.read(values.getOrDefault("prefix", ""));
+    return Literal.readBytes(values.getOrDefault("prefix", ""));
+  }
+
+  /** The names with the prefix, from the start of the page on. A page is named by a reference. */
+  KeyRange page() {
+    String page = optional("page");
+    return KeyRange.prefix(prefix())
+        .intersection(KeyRange.from(page == null ? null : Base64.getUrlDecoder().decode(page)));
+  }
+
+  /** The characters of a value in a view of its own. */
+  int length() {
+    return values.containsKey("whole") ? Answers.WHOLE : Answers.FULL;
   }
 
   /** The key that {@link #refOf} has encoded. */

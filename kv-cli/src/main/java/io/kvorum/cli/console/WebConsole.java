@@ -34,9 +34,9 @@ public final class WebConsole implements AutoCloseable {
           query -> contact.get("cluster") + (allowsChanges ? ", changes allowed" : ", read-only"));
       reads.put("api/nodes", query -> survey.take());
       reads.put("api/problems", query -> cluster.diagnosis());
-      reads.put("api/locks", query -> cluster.locks());
-      reads.put("api/tables", query -> data.tables());
-      reads.put("api/queues", query -> jobs.queues());
+      reads.put("api/locks", cluster::locks);
+      reads.put("api/tables", data::tables);
+      reads.put("api/queues", jobs::queues);
       reads.put("api/prefixes", data::prefixes);
       reads.put("api/keys", data::keys);
       reads.put("api/value", data::value);
@@ -46,6 +46,7 @@ public final class WebConsole implements AutoCloseable {
       reads.put("api/row", data::row);
       reads.put("api/queue", jobs::queue);
       reads.put("api/jobs", jobs::jobs);
+      reads.put("api/failing", jobs::failingIds);
       reads.put("api/job", jobs::job);
       server = new ConsoleServer(port, reads, jobs.changes());
     } catch (RuntimeException e) {

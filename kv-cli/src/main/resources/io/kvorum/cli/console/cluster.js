@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
+import { timeAndAge } from "./clock.js";
 import {
   badge,
   bytes,
   code,
   count,
   el,
+  emptyPage,
   facts,
   heading,
   link,
   literal,
   note,
+  pager,
   quiet,
+  search,
   svg,
   table,
   time,
@@ -21,8 +25,9 @@ import { panel, poll } from "./panel.js";
 /** @import { Child, Query } from "./elements.js" */
 /** @import { Diagnosis, Group, Member, Survey } from "./health.js" */
 /**
- * @typedef {{lock: string, holder: string, holds: boolean, since: string}} Claim
- * @typedef {{millis: number, rate: number, lag: number}} Sample
+ * @typedef {{lock: string, holder: string, holds: boolean, since: string | null}} Claim
+ * @typedef {{millis: number, rate: number | null, lag: number | null}} Sample
+ *   An unknown figure is null.
  */
 
 const PLOT_MILLIS = 120000;
@@ -44,7 +49,15 @@ export const cluster = () => [
   allProblems(),
   panel("Nodes and groups", "nodes", survey, picture),
   panel("Backups", "backups", diagnosis, backups),
-  panel("Locks", "locks", poll("locks", {}, locksPause), locks),
+  lockPanel({}),
+  search("Locks", "locks", {}),
+];
+
+/** @param {Query} query */
+export const locks = (query) => [
+  heading(link("Cluster", "cluster"), "locks"),
+  search("Locks", "locks", query),
+  lockPanel(query),
 ];
 
 /** @param {Query} query */
@@ -59,6 +72,7 @@ export function node({ id }) {
       facts([
         ["State", state(member)],
         ...essentials(member),
+        ["Process", said.process],
         ["Level held at", said.feature_level_hold !== "none" && said.feature_level_hold],
         ["Next level waits for", waitsFor !== "nothing" && waitsFor],
         ["Failure", said.failure !== "none" && said.failure],
@@ -71,7 +85,7 @@ export function node({ id }) {
           .filter((group) => id in group.lags)
           .map((group) => [
             group.name,
-            replica(group, id),
+            replica(group, member),
             group.leader ?? badge("no leader", "bad"),
             count(group.committed),
           ]),
@@ -92,13 +106,14 @@ function picture(survey) {
   const ids = survey.nodes.map((member) => member.id);
   const rows = survey.groups.map((group) => [
     el("span", {}, `${group.name} `, !group.leader && badge("no leader", "bad")),
-    ...ids.map((id) => replica(group, id)),
+    ...survey.nodes.map((member) => replica(group, member)),
     count(group.committed),
   ]);
   return [
     el("div", { className: "tiles" }, ...survey.nodes.map(tile)),
     table(["Group", ...ids, "#Log index"], rows, "No node answers."),
-    survey.omitted > 0 && note(`kv status lists the other ${survey.omitted} groups.`),
+    survey.omitted > 0 &&
+      note(`The table and the plots leave out ${survey.omitted} groups; kv status lists all.`),
     el(
       "div",
       { className: "tiles" },
@@ -125,24 +140,24 @@ function state(member) {
 
 /** @type {(member: Member) => [string, Child][]} */
 function essentials(member) {
-  const { address, error, facts: said } = member;
+  const { address, facts: said } = member;
   const free = said.disk_free_bytes && `${bytes(Number(said.disk_free_bytes))} free`;
   return [
     ["Address", address],
     ["Disk", said.disk_low === "true" ? badge(`low ${free ?? ""}`, "bad") : free],
-    ["Version", !error && (said.version ?? "0.5 or older")],
+    ["Version", said.version],
     ["Level", said.feature_level],
     ["Reason", !isReady(member) && ailment(member)],
   ];
 }
 
-/** @type {(group: Group, id: string) => Node | string} */
-function replica(group, id) {
+/** @type {(group: Group, member: Member) => Node | string} */
+function replica(group, { id, error }) {
   const lag = group.lags[id];
   if (lag === undefined) return "";
   if (lag === null) return quiet("unknown");
   if (group.leader === id) return badge("leader", "accent");
-  return el("span", {}, "follower ", quiet(`lag ${count(lag)}`));
+  return el("span", {}, error ? "silent " : "follower ", quiet(`lag ${count(lag)}`));
 }
 
 /** @param {Survey} survey */
@@ -153,8 +168,11 @@ function sample(survey) {
     const added = groups.map(({ name, committed }) =>
       Math.max(0, committed - (before.get(name) ?? committed)),
     );
-    const rate = (1000 * added.reduce((a, b) => a + b, 0)) / (millis - previous.millis);
-    const lag = Math.max(0, ...groups.flatMap((group) => Object.values(group.lags).map(Number)));
+    const isWhole = groups.length > 0 && groups.length === before.size;
+    const total = added.reduce((a, b) => a + b, 0);
+    const rate = isWhole ? (1000 * total) / (millis - previous.millis) : null;
+    const lags = groups.flatMap((group) => Object.values(group.lags));
+    const lag = isWhole && !lags.includes(null) ? Math.max(...lags.map(Number)) : null;
     samples = [
       ...samples.filter((old) => millis - old.millis <= PLOT_MILLIS),
       { millis, rate, lag },
@@ -163,20 +181,28 @@ function sample(survey) {
   previous = survey;
 }
 
-/** @param {number} value */
-const amount = (value) =>
-  value < PLOT_HEIGHT ? value.toLocaleString("en", { maximumSignificantDigits: 2 }) : count(value);
+/** @param {number | null} value */
+function amount(value) {
+  if (value === null) return "unknown";
+  return value < PLOT_HEIGHT
+    ? value.toLocaleString("en", { maximumSignificantDigits: 2 })
+    : count(value);
+}
 
 /** @type {(title: string, series: "rate" | "lag") => Node} */
 function plot(title, series) {
   const last = samples.at(-1);
   const start = samples[0]?.millis ?? 0;
   const span = (last?.millis ?? 0) - start;
-  const peak = Math.max(0, ...samples.map((each) => each[series]));
-  const points = samples.map(
-    (each) =>
-      `${(100 * (each.millis - start)) / (span || 1)},${46 - (44 * each[series]) / Math.max(peak, PLOT_HEIGHT)}`,
-  );
+  const known = samples.flatMap((each) => each[series] ?? []);
+  const peak = known.length ? Math.max(...known) : null;
+  const steps = samples.map(({ millis, [series]: value }, i) => {
+    if (value === null) return "";
+    const followsGap = (samples[i - 1]?.[series] ?? null) === null;
+    const y = 46 - (44 * value) / Math.max(peak ?? 0, PLOT_HEIGHT);
+    return `${followsGap ? "M" : "L"}${(100 * (millis - start)) / (span || 1)},${y}`;
+  });
+  const label = peak !== null && known.length < samples.length ? "known peak" : "peak";
   return el(
     "figure",
     {},
@@ -184,36 +210,59 @@ function plot(title, series) {
     svg(
       "svg",
       { viewBox: "0 0 100 48", preserveAspectRatio: "none", "aria-hidden": "true" },
-      svg("polyline", { points: points.join(" ") }),
+      svg("path", { d: steps.join("") }),
     ),
-    quiet(span ? `peak ${amount(peak)} in the last ${count(span / 1000)} s` : "measuring\u2026"),
+    quiet(
+      span ? `${label} ${amount(peak)} in the last ${count(span / 1000)} s` : "measuring\u2026",
+    ),
   );
 }
 
 /** @param {Diagnosis} diagnosis */
 function backups({ backups: found }) {
-  if (!found.backup_keeper) return [note("No reachable node keeps backups.")];
+  const keeper = found.backup_keeper;
+  if (!keeper) return [note("No node keeps backups.")];
+  if (!found.backup_age) return [note("Unknown: no node that has answered keeps backups.")];
+  /** @type {[string, Child]} */
+  const keptBy = ["Keeper", ["none", "unknown"].includes(keeper) ? badge(keeper, "warn") : keeper];
+  if (found.backup_age === "unknown") {
+    const text = "No backup has been written, or no node can read one.";
+    return [el("p", { className: "warn" }, text), facts([keptBy])];
+  }
   return [
     facts([
-      ["Oldest backup", time(found.backup_oldest) ?? "unknown"],
-      ["Restorable up to", `${found.backup_age} ago`],
-      ["Age of the last full backup", found.backup_full_age],
-      ["Keeper", found.backup_keeper === "none" ? badge("none", "warn") : found.backup_keeper],
+      ["Restorable up to", timeAndAge(found.backup_newest)],
+      ["Last full backup", timeAndAge(found.backup_full)],
+      ["Oldest backup", timeAndAge(found.backup_oldest)],
+      keptBy,
     ]),
   ];
 }
 
-/** @param {{items: Claim[], isCut: boolean}} found */
-const locks = ({ items, isCut }) => [
-  table(
-    ["Lock", "State", "Process", "Since"],
-    items.map((claim) => [
-      code(claim.lock),
-      claim.holds ? badge("holds", "accent") : badge("waits", "quiet"),
-      literal(claim.holder),
-      time(claim.since),
-    ]),
-    "No lock is held.",
-  ),
-  isCut && note("There may be more; kv locks list prints all."),
-];
+/** @param {string} name of a node, or else a client's own words or the candidate of an election */
+function holder(name) {
+  const member = survey.value?.nodes.find(({ id }) => id === name);
+  if (!member) return literal(name);
+  return el("span", {}, link(name, "node", { id: name }), " ", member.facts.process ?? null);
+}
+
+/** @param {Query} query */
+function lockPanel(query) {
+  const ifNone = query.prefix ? "No lock with this prefix is held." : "No lock is held.";
+  /** @param {{items: Claim[], next: string | null, isCut: boolean}} page */
+  const list = ({ items, next, isCut }) => [
+    table(
+      ["Lock", "State", "Process", "Since"],
+      items.map((claim) => [
+        code(claim.lock),
+        claim.holds ? badge("holds", "accent") : badge("waits", "quiet"),
+        holder(claim.holder),
+        timeAndAge(claim.since),
+      ]),
+      emptyPage(query, next, "locks", ifNone),
+    ),
+    isCut && note("More calls wait than are shown; kv locks list prints all."),
+    pager("locks", query, next),
+  ];
+  return panel("Locks", "locks", poll("locks", query, locksPause), list);
+}

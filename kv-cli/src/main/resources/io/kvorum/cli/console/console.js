@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows the view that the fragment of the address names.
+import { updateAges } from "./clock.js";
 import * as cluster from "./cluster.js";
 import * as data from "./data.js";
 import { heading } from "./elements.js";
@@ -46,5 +47,6 @@ addEventListener("hashchange", () => {
   main.focus({ preventScroll: true });
 });
 show();
+setInterval(updateAges, 1000);
 summarize(/** @type {Element} */ (document.getElementById("health")));
 document.getElementById("session")?.append(await ask("session", {}));

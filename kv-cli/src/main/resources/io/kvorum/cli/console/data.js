@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+import { now } from "./clock.js";
 import {
+  address,
   badge,
   block,
   bytes,
   code,
   count,
   el,
+  emptyPage,
   exactTime,
   facts,
   heading,
@@ -15,6 +18,7 @@ import {
   note,
   pager,
   quiet,
+  search,
   svg,
   table,
   time,
@@ -25,14 +29,14 @@ import { panel, poll } from "./panel.js";
 /** @import { Child, Query } from "./elements.js" */
 /**
  * @typedef {{name: string, fields: string[], isUnique: boolean, isReady: boolean}} Index
- * @typedef {{name: string, key: string, isClosed: boolean, indexes: Index[],
- *   fields: {name: string, type: string}[]}} Schema
+ * @typedef {{name: string, key: string, keyForm: string | null, isClosed: boolean,
+ *   indexes: Index[], fields: {name: string, type: string}[]}} Schema
  * @typedef {{prefix: string, keys: number, bytes: number, isEstimate: boolean}} Prefix
  * @typedef {{ref: string, key: string, expiry: string | null}} Item
  * @typedef {Item & {bytes: number, value: string | null}} Entry
  * @typedef {Item & {cells: (string | null)[] | null}} Row
  * @typedef {{name: string, now: string | null, earlier: string | null, differs: boolean}} Field
- * @typedef {{clock: number, exists: boolean, existed: boolean, at: string | null,
+ * @typedef {{exists: boolean, existed: boolean, at: string | null,
  *   expiry: string | null, earlierExpiry: string | null, error: string | null, fields: Field[]}} Versions
  */
 
@@ -42,10 +46,12 @@ const home = () => link("Data", "data");
 /** Sizes come from samples of the store, which take a node some time. */
 const sizesPause = () => 120000;
 
-export const data = () => [
+/** @param {Query} query */
+export const data = (query) => [
   heading("Data"),
-  prefixForm(""),
-  panel("Tables", "tables", poll("tables", {}), tables),
+  search("Tables", "data", query),
+  panel("Tables", "tables", poll("tables", query), (page) => tables(query, page)),
+  search("Keys", "keys", {}),
   prefixPanel(""),
 ];
 
@@ -69,12 +75,14 @@ function itemTable([key, ...columns], items, rows, ifEmpty) {
 /** @param {string | null} instant */
 const expiry = (instant) => time(instant) ?? quiet("never");
 
-/** @param {string} value */
-const prefixForm = (value) =>
-  lookup("Keys", [{ name: "prefix", placeholder: "prefix", value }], "keys", {});
+/** @type {(view: string, query: Query, texts: (string | null)[]) => Child} */
+const wholeLink = (view, query, texts) =>
+  !query.whole &&
+  texts.some((text) => text?.includes("\u2026")) &&
+  el("p", {}, link("Show long values whole", view, { ...query, whole: "1" }));
 
-/** @param {{items: Schema[], isCut: boolean}} found */
-const tables = ({ items, isCut }) => [
+/** @type {(query: Query, page: {items: Schema[], next: string | null}) => Child[]} */
+const tables = (query, { items, next }) => [
   table(
     ["Table", "Primary key", "Fields", "Indexes"],
     items.map(({ name, key, isClosed, fields, indexes }) => [
@@ -83,9 +91,14 @@ const tables = ({ items, isCut }) => [
       fields.map((field) => field.name).join(", "),
       indexes.map((index) => index.name).join(", "),
     ]),
-    "The store has no tables.",
+    emptyPage(
+      query,
+      next,
+      "tables",
+      query.prefix ? "No table has this prefix." : "The store has no tables.",
+    ),
   ),
-  isCut && note("There may be more; kv tables lists all."),
+  pager("data", query, next),
 ];
 
 /** @param {{items: Prefix[], isCut: boolean}} found */
@@ -120,13 +133,13 @@ export function keys(query) {
         entry.value === null ? quiet("large value") : code(entry.value),
         bytes(entry.bytes),
       ]),
-      query.page ? "No more keys." : "No key has this prefix.",
+      emptyPage(query, next, "keys", "No key has this prefix."),
     ),
     pager("keys", query, next),
   ];
   return [
     heading(home(), prefix || "all keys"),
-    prefixForm(prefix),
+    search("Keys", "keys", query),
     ...(query.page ? [] : [prefixPanel(prefix)]),
     panel("Keys", "keys", poll("keys", query), entries),
   ];
@@ -144,6 +157,7 @@ export function value(query) {
           ["Value", entry.value === null ? "A large value; kv get reads it." : block(entry.value)],
         ])
       : note("This key has no value."),
+    entry && wholeLink("value", query, [entry.key, entry.value]),
   ];
   return [heading(home(), "value"), panel("Entry", "value", poll("value", query), details)];
 }
@@ -164,7 +178,7 @@ export function rows(query) {
       : note(`${label} is not built yet.`);
   }
   /** @param {Schema} schema */
-  const definition = ({ key, isClosed, fields, indexes }) => [
+  const definition = ({ key, keyForm, isClosed, fields, indexes }) => [
     isClosed &&
       el("p", {}, badge("closed", "bad"), " An undo or an import keeps the application out."),
     el(
@@ -173,6 +187,7 @@ export function rows(query) {
       ...fields.map(({ name, type }) => el("span", {}, `${name} `, quiet(type))),
     ),
     lookup("Primary key", [{ name: "key", placeholder: key }], "row", own),
+    keyForm && el("p", {}, quiet("Write the key as JSON: "), el("code", {}, keyForm)),
     ...indexes.map(indexForm),
   ];
   /** @param {{schema: Schema, items: Row[], next: string | null}} page */
@@ -184,12 +199,12 @@ export function rows(query) {
         [schema.key, ...others.map(({ name, type }) => (NUMBERS.test(type) ? "#" : "") + name)],
         items,
         items.map(({ ref, key, cells }) => [
-          link(literal(key || '""'), "row", { ...own, key, ref }),
+          link(literal(key), "row", { ...own, key, ref }),
           ...(cells?.map((cell) => (cell === null ? quiet("null") : literal(cell))) ?? [
             badge("damaged", "bad"),
           ]),
         ]),
-        query.page ? "No more rows." : ifEmpty,
+        emptyPage(query, next, "rows", ifEmpty),
       ),
       pager("rows", query, next),
     ];
@@ -216,13 +231,21 @@ function size(found) {
 /** @param {Query} query */
 export function row(query) {
   const { at: typed, ...present } = query;
+  /** @param {[string, number]} age counts from the click */
+  function shortcut([label, seconds]) {
+    const onclick = () => {
+      const at = new Date(now() - 1000 * seconds).toISOString();
+      location.hash = address("row", { ...present, at });
+    };
+    return el("button", { onclick }, `${label} ago`);
+  }
   /** @param {Versions} versions */
   function compare(versions) {
-    const { clock, exists, existed, at, error, fields } = versions;
-    /** @type {(name: Child, now: Child, earlier: Child, differs: boolean) => Child[]} */
-    const line = (name, now, earlier, differs) => [
+    const { exists, existed, at, error, fields } = versions;
+    /** @type {(name: Child, value: Child, earlier: Child, differs: boolean) => Child[]} */
+    const line = (name, value, earlier, differs) => [
       name,
-      exists ? now : quiet("no row"),
+      exists ? value : quiet("no row"),
       existed ? earlier : quiet("no row"),
       differs && badge("changed", "changed"),
     ];
@@ -230,18 +253,21 @@ export function row(query) {
       line(each.name, block(each.now), block(each.earlier), each.differs),
     );
     if (versions.expiry || versions.earlierExpiry) {
-      const { expiry: now, earlierExpiry: earlier } = versions;
-      lines.push(line(quiet("Expires at"), expiry(now), expiry(earlier), now !== earlier));
+      const { expiry: end, earlierExpiry: earlier } = versions;
+      lines.push(line(quiet("Expires at"), expiry(end), expiry(earlier), end !== earlier));
     }
-    const shortcuts = Object.entries({ "10 s": 10, "1 min": 60, "5 min": 300 })
-      .map(([age, seconds]) => [age, new Date(clock - 1000 * seconds).toISOString()])
-      .map(([age, moment]) => link(`${age} ago`, "row", { ...present, at: moment }));
+    const shortcuts = Object.entries({ "10 s": 10, "1 min": 60, "5 min": 300 }).map(shortcut);
     return [
       error && el("p", { className: "notice" }, error),
       table(
         ["Field", "Now", ...(at ? [`At ${exactTime(at)}`, ""] : [])],
         lines,
         "There is no such row.",
+      ),
+      wholeLink(
+        "row",
+        query,
+        fields.flatMap((each) => [each.now, each.earlier]),
       ),
       el("p", { className: "bar" }, quiet("Compare with"), ...shortcuts),
     ];

@@ -40,27 +40,27 @@ export const quiet = (text) => el("span", { className: "quiet" }, text);
 /** @param {string} text */
 export const note = (text) => el("p", { className: "quiet" }, text);
 
-/**
- * Stored text. Its outer spaces are marked, so that different texts look different.
- * @param {string} text
- */
-function marked(text) {
-  const start = text.length - text.trimStart().length;
-  const end = Math.max(start, text.trimEnd().length);
-  /** @param {string} spaces */
-  const mark = (spaces) => spaces && el("span", { className: "spaces" }, spaces);
-  return [mark(text.slice(0, start)), text.slice(start, end), mark(text.slice(end))];
-}
+/** @param {string} text stored data, whose escapes are marked */
+const marked = (text) =>
+  text
+    .split(/(\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|.))/)
+    .map((part, i) =>
+      i % 2 ? el("span", { className: part === "\\n" ? "escape newline" : "escape" }, part) : part,
+    );
 
-/** @param {string} text stored text, which is shown in one line */
-export const literal = (text) =>
-  el("span", { className: "literal" }, ...marked(text.replaceAll("\n", "\u21b5")));
+/** @param {string} text stored data, which is shown in one line */
+export const literal = (text) => el("span", { className: "literal" }, ...marked(text));
 
 /** @param {string} text */
 export const code = (text) => el("code", {}, literal(text));
 
 /** @param {string | null} text */
-export const block = (text) => (text === null ? quiet("null") : el("pre", {}, ...marked(text)));
+export function block(text) {
+  if (text === null) return quiet("null");
+  const lines = el("pre", {});
+  for (const part of marked(text)) lines.append(part); // too many for the arguments of one call
+  return lines;
+}
 
 /** @param {Child[]} path */
 export const heading = (...path) =>
@@ -109,16 +109,20 @@ export function table(columns, rows, ifEmpty) {
   return el("div", { className: "scroll" }, el("table", {}, head, body));
 }
 
-/** @type {Map<string, string>} by the address of a page, the address of the page before it */
-const previousPages = new Map();
-
-/** @type {(view: string, query: Query, next: string | null) => Node} */
+/**
+ * The tab remembers the address of the page before each page, also over a reload.
+ * @type {(view: string, query: Query, next: string | null) => Node}
+ */
 export function pager(view, query, next) {
   const { page, ...first } = query;
-  const previous = previousPages.get(address(view, query));
+  const previous = page && sessionStorage.getItem(address(view, { ...first, page }));
   /** @param {string} href */
   const forward = (href) =>
-    el("a", { href, onclick: () => previousPages.set(href, address(view, query)) }, "Next page");
+    el(
+      "a",
+      { href, onclick: () => sessionStorage.setItem(href, address(view, query)) },
+      "Next page",
+    );
   return el(
     "p",
     { className: "bar" },
@@ -126,6 +130,15 @@ export function pager(view, query, next) {
     !!previous && el("a", { href: previous }, "Previous page"),
     next && forward(address(view, { ...first, page: next })),
   );
+}
+
+/**
+ * The text for a page without items. Only a first page that is also the last proves an empty list.
+ * @type {(query: Query, next: string | null, items: string, ifNone: string) => string}
+ */
+export function emptyPage(query, next, items, ifNone) {
+  if (next) return `No ${items} on this page; the next one may have some.`;
+  return query.page ? `No more ${items}.` : ifNone;
 }
 
 /**
@@ -151,6 +164,13 @@ export function lookup(label, fields, view, query) {
   };
   return form;
 }
+
+/** @type {(label: string, view: string, query: Query) => Node} */
+export const search = (label, view, { prefix }) =>
+  lookup(label, [{ name: "prefix", placeholder: "prefix", value: prefix }], view, {});
+
+/** @param {string} word */
+export const capital = (word) => word.charAt(0).toUpperCase() + word.slice(1);
 
 /** @param {number} value */
 export const count = (value) => Math.round(value).toLocaleString("en");

@@ -7,6 +7,17 @@ const RETRY_MILLIS = 2000;
 const OVERDUE_MILLIS = 6000;
 const TIMEOUT_MILLIS = 60000;
 
+export class CallError extends Error {
+  /**
+   * @param {string} message
+   * @param {number} status of HTTP; 0 if there was no answer
+   */
+  constructor(message, status) {
+    super(message);
+    this.status = status;
+  }
+}
+
 /**
  * @param {string} call
  * @param {Query} query
@@ -15,11 +26,10 @@ const TIMEOUT_MILLIS = 60000;
 export async function ask(call, query, options = {}) {
   const limits = [AbortSignal.timeout(TIMEOUT_MILLIS), ...(options.signal ? [options.signal] : [])];
   const url = `api/${call}?${new URLSearchParams(query)}`;
-  const response = await fetch(url, { ...options, signal: AbortSignal.any(limits) }).catch(() => {
-    throw new Error("kv console does not answer");
-  });
-  const text = await response.text();
-  if (!response.ok) throw new Error(text);
+  const lost = () => Promise.reject(new CallError("kv console does not answer", 0));
+  const response = await fetch(url, { ...options, signal: AbortSignal.any(limits) }).catch(lost);
+  const text = await response.text().catch(lost);
+  if (!response.ok) throw new CallError(text, response.status);
   return JSON.parse(text);
 }
 

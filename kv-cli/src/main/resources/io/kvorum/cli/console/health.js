@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The nodes and the problems of the cluster, which the page follows on every view.
+import { setClock } from "./clock.js";
 import { badge, el, link, note } from "./elements.js";
 import { Feed, Source } from "./feed.js";
 import { panel } from "./panel.js";
@@ -9,11 +10,13 @@ import { panel } from "./panel.js";
  * @typedef {{id: string, address: string, error: string | null, facts: Query}} Member
  * @typedef {{name: string, leader: string | null, committed: number,
  *   lags: Record<string, number | null>}} Group
- * @typedef {{millis: number, nodes: Member[], groups: Group[], omitted: number}} Survey
+ * @typedef {{millis: number, clock: string | null, nodes: Member[], groups: Group[],
+ *   omitted: number}} Survey
  * @typedef {{label: string, view: string, query: Query}} Place
  * @typedef {{parts: string[], isCritical: boolean, place: Place | null}} Finding
  *   Its parts are prose and commands in turn. A finding without a place is about nodes.
- * @typedef {{problems: {items: Finding[], isCut: boolean}, backups: Query}} Diagnosis
+ * @typedef {{problems: {items: Finding[], isCut: boolean}, unsearched: string,
+ *   backups: Query}} Diagnosis
  * @typedef {{parts: string[], isCritical: boolean, places: Place[]}} Problem
  * @typedef {{problems: Problem[], doubt: string}} Health
  *   The doubt says why there may be more problems.
@@ -87,6 +90,8 @@ function locate({ parts, isCritical, place }, nodes) {
 function doubt() {
   if (diagnosis.trouble) return `There may be other problems: ${diagnosis.trouble}`;
   if (!diagnosis.isCurrent) return "Examining the cluster\u2026";
+  const unsearched = diagnosis.value?.unsearched;
+  if (unsearched) return `Not all tables and queues were examined: ${unsearched}.`;
   return diagnosis.value?.problems.isCut ? "There are more; kv status lists all." : "";
 }
 
@@ -114,6 +119,7 @@ function assess() {
   }
 }
 
+survey.watch(() => !survey.trouble && survey.value?.clock && setClock(survey.value.clock));
 survey.watch(assess);
 diagnosis.watch(assess);
 

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+import { button, outcome } from "./changes.js";
 import {
   address,
   badge,
   block,
+  capital,
   code,
   count,
   el,
+  emptyPage,
   facts,
   heading,
   link,
@@ -14,11 +17,12 @@ import {
   note,
   pager,
   quiet,
+  search,
   table,
   time,
 } from "./elements.js";
-import { ask, reason } from "./feed.js";
-import { diagnosis, problemsOf } from "./health.js";
+import { ask } from "./feed.js";
+import { problemsOf } from "./health.js";
 import { panel, poll } from "./panel.js";
 
 /** @import { Child, Query } from "./elements.js" */
@@ -29,7 +33,8 @@ import { panel, poll } from "./panel.js";
  *   isClosed: boolean, isUnattended: boolean, keepsFailing: boolean}} Queue
  * @typedef {{name: string, jobs: number, heartbeat: string | null, isAlive: boolean}} Process
  * @typedef {{name: string, schedule: string, next: string, payload: string}} Recurring
- * @typedef {{status: Queue, workers: Process[], recurring: Recurring[]}} Overview
+ * @typedef {{status: Queue, workers: {items: Process[], isCut: boolean},
+ *   recurring: {items: Recurring[], isCut: boolean}}} Overview
  * @typedef {{id: string, state: string, due: string, attempts: number, payload: string,
  *   error: string | null, frame: string | null, failedAt: string | null, failedOn: string | null,
  *   failingSince: string | null, worker: string | null, startedAt: string | null,
@@ -39,24 +44,12 @@ import { panel, poll } from "./panel.js";
 /** The states of jobs. A failing job is also in one of the next three. */
 const TABS = ["failing", "waiting", "running", "delayed", "blocked", "dead"];
 
-/** @type {Record<string, {effect: string, done: string}>} */
-const ACTIONS = {
-  retry: { effect: "A retried job runs again, with all its attempts.", done: "Retried" },
-  cancel: { effect: "It will be deleted, and will not run.", done: "Cancelled" },
-  discard: { effect: "It will be deleted, with its payload and error.", done: "Discarded" },
-};
-
-/** The result of a change, until the next list has shown it. */
-let outcome = "";
-
 const home = () => link("Jobs", "queues");
-
-/** @param {string} word */
-const capital = (word) => word.charAt(0).toUpperCase() + word.slice(1);
 
 /** @type {(queue: Queue, tab: string) => Node | string} */
 function tally({ counts, keepsFailing }, tab) {
   const { value, isExact } = counts[tab];
+  if (!value && !isExact) return "?";
   const text = count(value) + (isExact ? "" : "+");
   const isAlarming = tab === "dead" ? value > 0 : tab === "failing" && keepsFailing;
   return isAlarming ? badge(text, "bad") : text;
@@ -69,9 +62,11 @@ const marks = ({ isClosed, isUnattended, keepsFailing }) => [
   keepsFailing && badge("keeps failing", "bad"),
 ];
 
-export function queues() {
-  /** @param {{items: Queue[], isCut: boolean}} found */
-  const list = ({ items, isCut }) => [
+/** @param {Query} query */
+export function queues(query) {
+  const ifNone = query.prefix ? "No queue has this prefix." : "The store has no queues.";
+  /** @param {{items: Queue[], next: string | null}} page */
+  const list = ({ items, next }) => [
     table(
       ["Queue", ...TABS.map((tab) => `#${capital(tab)}`), "#Age"],
       items.map((each) => [
@@ -88,11 +83,15 @@ export function queues() {
         ),
         each.age,
       ]),
-      "The store has no queues.",
+      emptyPage(query, next, "queues", ifNone),
     ),
-    isCut && note("There may be more; kv queues list prints all."),
+    pager("queues", query, next),
   ];
-  return [heading("Jobs"), panel("Queues", "queues", poll("queues", {}), list)];
+  return [
+    heading("Jobs"),
+    search("Queues", "queues", query),
+    panel("Queues", "queues", poll("queues", query), list),
+  ];
 }
 
 /** @param {Overview} queue */
@@ -106,17 +105,17 @@ const overview = ({ status, workers, recurring }) => [
   ),
   table(
     ["Worker process", "Last heartbeat", "#Jobs"],
-    workers.map((each) => [
+    workers.items.map((each) => [
       el("span", {}, literal(each.name), " ", !each.isAlive && badge("lost", "bad")),
       time(each.heartbeat),
       count(each.jobs),
     ]),
     "No process holds a job.",
   ),
-  recurring.length > 0 &&
+  recurring.items.length > 0 &&
     table(
       ["Recurring job", "Schedule", "Next run", "Payload"],
-      recurring.map((each) => [
+      recurring.items.map((each) => [
         literal(each.name),
         each.schedule.replace(/^every PT(.*)/, (_, span) => `every ${span.toLowerCase()}`),
         time(each.next),
@@ -124,6 +123,7 @@ const overview = ({ status, workers, recurring }) => [
       ]),
       "",
     ),
+  (workers.isCut || recurring.isCut) && note("There are more; kv queues show prints all."),
 ];
 
 /** @param {Query} query */
@@ -133,12 +133,11 @@ export function queue(query) {
   const source = poll("queue", own);
   const parts = [
     heading(home(), query.queue),
-    el("p", { id: "outcome", className: "good", role: "status" }, outcome || null),
+    outcome(),
     lookup("Job", [{ name: "id", placeholder: "id" }], "job", own),
     problemsOf("queue", query.queue),
     panel("Queue", "queue", source, overview),
   ];
-  outcome = "";
   if (query.state) {
     const list = panel(`${capital(query.state)} jobs`, "jobs", poll("jobs", query), (page) =>
       jobList(query, page),
@@ -177,13 +176,14 @@ function tabs({ queue, state }, source) {
 
 /** @type {(query: Query, page: {items: Job[], next?: string, isCut?: boolean}) => Child[]} */
 function jobList(query, { items, next, isCut }) {
-  const retriable = items.filter((job) => job.actions.includes("retry")).map((job) => job.id);
-  const ifEmpty = query.page ? "No more jobs." : `No job is ${query.state}.`;
+  const ifEmpty = isCut
+    ? "None was found, but too many jobs are blocked to rule them out."
+    : emptyPage(query, next ?? null, "jobs", `No job is ${query.state}.`);
   /** @param {Job} job */
   const name = ({ id }) => link(code(id), "job", { ...query, id });
   const isRunning = query.state === "running";
   return [
-    retriable.length > 1 && el("p", {}, button("retry", retriable, query)),
+    retryMany(query, items),
     items.some((job) => job.error)
       ? table(
           ["Job", "Last error"],
@@ -199,9 +199,32 @@ function jobList(query, { items, next, isCut }) {
           ]),
           ifEmpty,
         ),
-    !!isCut && note("These have failed most often. The other tabs list all jobs."),
+    !!isCut &&
+      items.length > 0 &&
+      note("These have failed most often. kv queues jobs --failing prints all."),
     pager("queue", query, next ?? null),
   ];
+}
+
+/** @type {(list: Query, shown: Job[]) => Child} */
+function retryMany(list, shown) {
+  const { queue, state } = list;
+  const items = shown.filter((job) => job.actions.includes("retry")).map((job) => job.id);
+  const change = { action: "retry", state, list };
+  if (state === "failing" && items.length > 0) {
+    const choose = () => ask("failing", { queue });
+    return el("p", {}, button("Retry all now", "all failing jobs", change, choose));
+  }
+  const subject = `these ${items.length} jobs`;
+  return (
+    state === "dead" &&
+    items.length > 1 &&
+    el(
+      "p",
+      {},
+      button(`Retry ${subject}`, subject, change, async () => ({ items })),
+    )
+  );
 }
 
 /** @param {Child[]} parts */
@@ -244,8 +267,14 @@ export function job(query) {
   /** @param {Job | null} found */
   function details(found) {
     if (!found) return [note("There is no such job. A completed job leaves no record.")];
+    const { state } = found;
     const buttons = found.actions.map((action) =>
-      button(action, [id], { state: found.state, ...list }),
+      button(
+        capital(action),
+        `the job ${found.id}`,
+        { action, state, list: { state, ...list } },
+        async () => ({ items: [found.id] }),
+      ),
     );
     return [
       facts([
@@ -268,66 +297,7 @@ export function job(query) {
   }
   return [
     heading(home(), link(query.queue, "queue", list), id),
+    outcome(),
     panel("Job", "job", poll("job", { queue: query.queue, id }), details),
   ];
-}
-
-/** @type {(action: string, ids: string[], list: Query) => Node} */
-const button = (action, ids, list) =>
-  el(
-    "button",
-    { onclick: () => confirmChange(action, ids, list) },
-    `${capital(action)}${ids.length > 1 ? ` these ${ids.length} jobs` : ""}\u2026`,
-  );
-
-/**
- * Each job is changed in a commit of its own. After a failure, the button goes on with the rest.
- * @type {(action: string, ids: string[], list: Query) => void}
- */
-function confirmChange(action, ids, list) {
-  const subject = ids.length > 1 ? `${ids.length} jobs` : `the job "${ids[0]}"`;
-  const question = `${capital(action)} ${subject}?`;
-  const { effect, done } = ACTIONS[action];
-  const refusal = el("p", { className: "bad", role: "alert" });
-  const back = el("button", { onclick: () => dialog.close() }, "Back");
-  const go = el(
-    "button",
-    { className: "accent" },
-    `${capital(action)} the job${ids.length > 1 ? "s" : ""}`,
-  );
-  const dialog = el(
-    "dialog",
-    { ariaLabel: question },
-    el("strong", {}, question),
-    note(effect),
-    refusal,
-    el("div", { className: "bar" }, back, go),
-  );
-  dialog.onclose = () => dialog.remove();
-  let changed = 0;
-  go.onclick = async () => {
-    go.disabled = true;
-    try {
-      for (; changed < ids.length && dialog.isConnected; changed++) {
-        await ask(action, { queue: list.queue, id: ids[changed] }, { method: "POST" });
-      }
-      if (dialog.isConnected) {
-        outcome = `${done} ${subject}.`;
-        visit(address("queue", list));
-      }
-    } catch (error) {
-      const before = changed ? `${done} ${changed} of ${subject}. At "${ids[changed]}": ` : "";
-      refusal.textContent = before + reason(error);
-      go.disabled = false;
-    }
-    diagnosis.refresh();
-  };
-  document.querySelector("main")?.append(dialog);
-  dialog.showModal();
-}
-
-/** @param {string} hash is shown anew if it is the present one */
-function visit(hash) {
-  if (location.hash === hash) dispatchEvent(new HashChangeEvent("hashchange"));
-  else location.hash = hash;
 }
