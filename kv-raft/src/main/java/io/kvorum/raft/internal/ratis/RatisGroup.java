@@ -551,11 +551,9 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
             });
   }
 
-  /* A follower has no connections of Raft, and has not run the code of a leader. */
   @Override
-  public CompletableFuture<?> prepareTransfer() {
+  public void connectToFollowers() {
     others().forEach(connections()::open);
-    return Rehearsal.once();
   }
 
   @Override

@@ -106,13 +106,8 @@ public interface RaftGroup {
    */
   CompletableFuture<Void> transferLeadership(String peer, long timeoutMillis);
 
-  /**
-   * Does ahead of a transfer what would else prolong it, on the leader and on its successor.
-   * Changes nothing in the group. The future may stay open while a peer is silent.
-   */
-  default CompletableFuture<?> prepareTransfer() {
-    return CompletableFuture.completedFuture(null);
-  }
+  /** Begins to open the connections that this replica would need as a leader. */
+  default void connectToFollowers() {}
 
   /** Whether the replica still runs. */
   boolean isAlive();

@@ -243,13 +243,10 @@ public final class Leadership {
       CompletableFuture<?> prepared = links.call(peer, new PeerRequest.PrepareHandOver(to));
       successor = peer.equals(to) ? prepared : successor;
     }
-    return atMost(millis, CompletableFuture.allOf(successor, server.prepareTransfer()));
+    return atMost(millis, successor);
   }
 
-  /**
-   * Answers {@link PeerRequest.PrepareHandOver}. Connects the successor with all voters, and has it
-   * run the code of a leader.
-   */
+  /** Answers {@link PeerRequest.PrepareHandOver}. Connects the successor with all voters. */
   public CompletableFuture<?> prepareFor(String successor) {
     List<CompletableFuture<?>> steps = new ArrayList<>();
     boolean succeeds = successor.equals(server.self());
@@ -262,7 +259,7 @@ public final class Leadership {
       }
     }
     if (succeeds) {
-      steps.add(atMost(PREPARE_MILLIS, server.prepareTransfer()));
+      server.connectToFollowers();
     }
     return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new));
   }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The leader a closes. It chooses b, and the test decides what happens while both prepare. */
+/** The leader a closes. It chooses b, and the test decides what happens while b prepares. */
 class HandOverBeforeCloseTest {
 
   private static final Set<String> OTHERS = Set.of("b", "c", "d", "e");
@@ -83,6 +83,8 @@ class HandOverBeforeCloseTest {
       return CompletableFuture.failedFuture(new ConnectException("refused"));
     } else if (trouble == Trouble.IS_SILENT) {
       return new CompletableFuture<>();
+    } else if (request instanceof PeerRequest.PrepareHandOver) {
+      return prepared.thenApply(done -> new PeerAnswer.Done());
     }
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
     if (trouble == Trouble.CLOSES) {
@@ -126,7 +128,6 @@ class HandOverBeforeCloseTest {
                   case "entriesBehind" -> 0L;
                   case "silentSince" -> Set.of();
                   case "electionMinMillis", "electionMaxMillis" -> 1_000;
-                  case "prepareTransfer" -> prepared;
                   case "transferLeadership" -> {
                     transfers.add(arguments[0]);
                     yield CompletableFuture.completedFuture(null);
