@@ -1,27 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench;
 
-import io.kvorum.bench.age.ClearCommand;
-import io.kvorum.bench.age.CrowdCommand;
-import io.kvorum.bench.age.SoakCommand;
-import io.kvorum.bench.age.StartCommand;
 import io.kvorum.bench.apply.ApplyCommand;
-import io.kvorum.bench.backup.BackupCommand;
 import io.kvorum.bench.compare.CompareCommand;
 import io.kvorum.bench.compare.PageCommand;
-import io.kvorum.bench.contention.ContentionCommand;
 import io.kvorum.bench.failover.FailoverCommand;
-import io.kvorum.bench.fsm.FsmCommand;
 import io.kvorum.bench.fsync.FsyncCommand;
 import io.kvorum.bench.groups.GroupsCommand;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
-import io.kvorum.bench.large.LargeCommand;
-import io.kvorum.bench.load.LoadCommand;
-import io.kvorum.bench.metrics.MetricsCommand;
-import io.kvorum.bench.mirror.MirrorCommand;
-import io.kvorum.bench.store.StoreCommand;
-import io.kvorum.bench.tls.TlsCommand;
+import io.kvorum.bench.soak.SoakCommand;
 import java.io.PrintWriter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,24 +22,12 @@ import picocli.CommandLine.ParameterException;
     description = "Runs benchmarks on this machine.",
     subcommands = {
       ApplyCommand.class,
-      BackupCommand.class,
-      ClearCommand.class,
       CompareCommand.class,
-      ContentionCommand.class,
-      CrowdCommand.class,
       FailoverCommand.class,
-      FsmCommand.class,
       FsyncCommand.class,
       GroupsCommand.class,
-      LargeCommand.class,
-      LoadCommand.class,
-      MetricsCommand.class,
-      MirrorCommand.class,
       PageCommand.class,
       SoakCommand.class,
-      StartCommand.class,
-      StoreCommand.class,
-      TlsCommand.class
     })
 public final class Bench extends BenchCommand implements Runnable {
 

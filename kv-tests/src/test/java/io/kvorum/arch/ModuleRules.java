@@ -2,9 +2,7 @@
 package io.kvorum.arch;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
-import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -138,17 +136,12 @@ final class ModuleRules {
   @ArchTest
   static final ArchRule ONLY_THE_STORE_KNOWS_ROCKSDB =
       noClasses()
-          .that(
-              not(
-                  resideInAnyPackage(
-                      "io.kvorum.store..",
-                      "io.kvorum.bench.store.raw..",
-                      "io.kvorum.bench.peer.rocks..")))
+          .that()
+          .resideOutsideOfPackage("io.kvorum.store..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.rocksdb..")
-          .because(
-              "native objects have one owner; the other packages are what it is compared with");
+          .because("native objects have one owner");
 
   @ArchTest
   static final ArchRule ONLY_ONE_MODULE_KNOWS_THE_AWS_SDK =
@@ -170,17 +163,11 @@ final class ModuleRules {
           .resideInAPackage("io.kvorum.store.*..")
           .because("of kv-store it uses the files that outlive a power loss, and nothing else");
 
-  /** The benchmarks of bare Ratis, and of commands, whose bytes are Ratis's, are let in, too. */
   @ArchTest
   static final ArchRule ONLY_FSM_AND_RAFT_KNOW_RATIS =
       noClasses()
-          .that(
-              not(
-                  resideInAnyPackage(
-                      "io.kvorum.fsm..",
-                      "io.kvorum.raft..",
-                      "io.kvorum.bench.fsm..",
-                      "io.kvorum.bench.peer.ratis..")))
+          .that()
+          .resideOutsideOfPackages("io.kvorum.fsm..", "io.kvorum.raft..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.ratis..");

@@ -14,7 +14,6 @@ import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
-import io.kvorum.bench.load.LoadOptions;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.PeerStart;
 import io.kvorum.bench.peer.Place;
@@ -104,7 +103,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "MIB",
       defaultValue = "0",
       description =
-          "Memory budget of each replica of Kvorum, and of raw RocksDB. Default: what they derive"
+          "Memory budget of each replica of Kvorum. Default: what it derives"
               + " from the machine. With a cold workload, PostgreSQL's buffers get three tenths of it.")
   private int mebibytes;
 
@@ -180,22 +179,10 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       description = "Folder for the results. Default: bench-out/compare-<time> here.")
   private @Nullable Path out;
 
-  private final int electionFactor;
-
   /** The cases that replace the cases of the options; null for none. */
   private @Nullable Cases fixedCases;
 
   private Plan plan = Plan.USUAL;
-
-  /** The command. */
-  public CompareCommand() {
-    this(1);
-  }
-
-  /** For a test in which no request may fail: see {@link Place}. */
-  CompareCommand(int electionFactor) {
-    this.electionFactor = electionFactor;
-  }
 
   /** With cases that no options can name, such as a closed loop beside fixed rates. */
   static CompareCommand of(Cases cases, Plan plan) {
@@ -207,7 +194,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   @Override
   public Integer call() {
-    options.checkForComparison();
+    options.check();
     check("--warehouses", warehouses, 1, MAX_WAREHOUSES);
     check("--rows", rowsPercent, 1, 100);
     check(mebibytes >= 0, "--memory is " + mebibytes + "; it must not be negative");
@@ -355,7 +342,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     jvm.addAll(List.of("-cp", PeerClassPath.of(system, earlier)));
     Path own = Files.createDirectory(folder.resolve(system.toString()));
     List<LoadCase> loads = cases().of(system);
-    int replicas = system.replicas();
+    int replicas = PeerSystem.REPLICAS;
     Placement placement = new Placement(system, spread, colocate);
     boolean hasClient = loads.stream().map(LoadCase::workload).anyMatch(placement::usesClient);
     int count = hasClient ? replicas + 1 : replicas;
@@ -377,8 +364,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
                   ports.subList(0, replicas),
                   ports.subList(replicas, 2 * replicas),
                   memoryBytes(system),
-                  options.keys(),
-                  electionFactor),
+                  options.keys()),
               options.threads(),
               options.seed(),
               system.scale(scale()));

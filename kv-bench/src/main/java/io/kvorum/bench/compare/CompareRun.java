@@ -48,16 +48,7 @@ final class CompareRun implements AutoCloseable {
 
     @Override
     public boolean takes(LoadCase load) {
-      if (!cases.of(name).contains(load) || !system.isAlive() || !system.offers(load)) {
-        return false;
-      }
-      if (system.cannotSpread(load)) {
-        note(
-            name
-                + " is left out where callers are at all replicas: only its leader takes requests");
-        return false;
-      }
-      return true;
+      return cases.of(name).contains(load) && system.isAlive() && system.offers(load);
     }
 
     @Override

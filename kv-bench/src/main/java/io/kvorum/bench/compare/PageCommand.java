@@ -35,9 +35,7 @@ import picocli.CommandLine.ParameterException;
       "Measures the figures of docs/benchmarks.md, and writes them into that page, the page on the"
           + " method and the README. Takes about 70 minutes; needs git, PostgreSQL, and what"
           + " compare --standard needs. Each part keeps its results in a folder, so that one can be"
-          + " repeated. The published parts are standard, tables, tables-standard, sync-modes, lists"
-          + " and apply; the others only leave a report. --earlier adds a release to standard,"
-          + " tables, loopback, tpcc-loopback and tpcc-standard."
+          + " repeated. --earlier adds a release to the parts standard and tables."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -62,23 +60,18 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
           "Measure only these, of: ${COMPLETION-CANDIDATES}. The others keep their saved results.")
   private List<PagePart> parts = List.of();
 
-  @Option(names = "--all", description = "Measure all parts, in about two and a half hours.")
-  private boolean all;
-
   @Option(
       names = "--rounds",
       paramLabel = "N",
       description =
-          "Rounds of each case. Default: 7, or 3 in a part that is not published. With fewer than 7,"
+          "Rounds of each case. Default: 7. With fewer than 7,"
               + " the pages are written as for --trial.")
   private @Nullable Integer rounds;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      description =
-          "Length of a round; light cases take a third of it. Default: 3, or 30 in a part that is not"
-              + " published.")
+      description = "Length of a round; light cases take a third of it. Default: 3.")
   private @Nullable Integer seconds;
 
   @Option(
@@ -126,10 +119,6 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
           spec().commandLine(),
           "--saved runs no benchmarks, so it cannot be combined with --parts");
     }
-    if (all && (saved || !parts.isEmpty())) {
-      throw new ParameterException(
-          spec().commandLine(), "--all cannot be combined with --saved or --parts");
-    }
     // Checked here, because a part begins by discarding its saved results.
     checkIfGiven("--rounds", rounds, MAX_ROUNDS);
     checkIfGiven("--seconds", seconds, MAX_SECONDS);
@@ -167,10 +156,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
   }
 
   List<PagePart> wantedParts() {
-    if (all) {
-      return List.of(PagePart.values());
-    }
-    return parts.isEmpty() ? PagePart.DEFAULT : parts;
+    return parts.isEmpty() ? List.of(PagePart.values()) : parts;
   }
 
   /**
@@ -249,7 +235,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
    */
   double limitSeconds(List<PagePart> remaining, double usedSeconds) {
     int own = remaining.get(0).minutes();
-    if (minutes == null || own == 0) {
+    if (minutes == null) {
       return Double.POSITIVE_INFINITY;
     }
     double share = (double) own / remaining.stream().mapToInt(PagePart::minutes).sum();
@@ -280,11 +266,10 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   /** The options of the part's command. */
   List<String> options(PagePart part, Path folder) {
-    boolean isPublished = PagePart.DEFAULT.contains(part);
     List<String> lengths =
         List.of(
-            "--rounds=" + Objects.requireNonNullElse(rounds, isPublished ? Figures.MIN_ROUNDS : 3),
-            "--seconds=" + Objects.requireNonNullElse(seconds, isPublished ? 3 : 30),
+            "--rounds=" + Objects.requireNonNullElse(rounds, Figures.MIN_ROUNDS),
+            "--seconds=" + Objects.requireNonNullElse(seconds, 3),
             "--warmup-limit=" + Objects.requireNonNullElse(warmupLimit, part.warmupLimit()),
             "--steal-retries=" + stealRetries);
     List<String> options = new ArrayList<>(part.options(trial, lengths));
@@ -302,11 +287,6 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
         .setErr(spec().commandLine().getErr())
         .parseArgs(options(part, folder).toArray(String[]::new));
     command.call();
-    Path file = folder.resolve(part.resultsFile());
-    if (!PagePart.DEFAULT.contains(part)
-        && !part.isComplete(Json.read(Files.readString(file), CompareReport.class))) {
-      throw new BenchmarkFailedException("figures are missing in " + file, null);
-    }
   }
 
   private static String again(List<PagePart> parts) {

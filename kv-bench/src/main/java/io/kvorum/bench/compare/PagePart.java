@@ -1,20 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
-import static io.kvorum.bench.compare.PeerSystem.ETCD;
 import static io.kvorum.bench.compare.PeerSystem.KVORUM;
 import static io.kvorum.bench.compare.PeerSystem.KVORUM_NOWAL;
 import static io.kvorum.bench.compare.PeerSystem.RHEAKV;
-import static io.kvorum.bench.driver.LoadCase.closed;
-import static io.kvorum.bench.driver.Workload.COMPARE_AND_SET;
-import static io.kvorum.bench.driver.Workload.GET;
-import static io.kvorum.bench.driver.Workload.LOCK;
-import static io.kvorum.bench.driver.Workload.PUT;
 import static java.util.stream.Collectors.joining;
 
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.driver.LoadCase;
-import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.lists.ListCase;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * The runs of {@code kv bench page}. Every system costs minutes of warm-up, so a part has few
- * systems, and each runs several cases. Only the {@link #DEFAULT} parts are published.
+ * systems, and each runs several cases.
  */
 enum PagePart {
   STANDARD(
@@ -51,29 +44,7 @@ enum PagePart {
       Cases.alike(PageRow.loads(PageRow.PUT)),
       List.of("--standard", "--spread")),
   LISTS("lists", List.of(PeerSystem.LOCAL_SYNC, PeerSystem.POSTGRES), listsCases(), List.of()),
-  LOOPBACK("loopback", List.of(KVORUM_NOWAL, RHEAKV, ETCD), loopbackCases(), List.of()),
-  APPLY("apply", List.of(), Cases.alike(List.of()), List.of()),
-  TPCC_LOOPBACK(
-      "tpcc-loopback",
-      List.of(KVORUM, PeerSystem.POSTGRES),
-      terminals(Workload.TPCC, Workload.TPCC_FOLLOWERS, Workload.TPCC_CLIENT),
-      List.of()),
-  TPCC_STANDARD(
-      "tpcc-standard",
-      List.of(KVORUM, PeerSystem.POSTGRES),
-      terminals(Workload.TPCC_SPREAD, Workload.TPCC_CLIENT),
-      List.of("--standard")),
-  /* Alone, because other cases would meet its long values. */
-  PUT_4K(
-      "put-4k",
-      List.of(KVORUM_NOWAL, RHEAKV),
-      Cases.alike(List.of(closed(Workload.PUT_4K, 192))),
-      List.of("--standard", "--spread")),
-  RECORDS("records", List.of(KVORUM, PeerSystem.POSTGRES), recordsCases(), List.of());
-
-  /** The parts of the {@link Page}, which are measured when none is named. */
-  static final List<PagePart> DEFAULT =
-      List.of(STANDARD, TABLES, TABLES_STANDARD, SYNC_MODES, LISTS, APPLY);
+  APPLY("apply", List.of(), Cases.alike(List.of()), List.of());
 
   /**
    * The parts that share the chart, and are published together. Their systems are Kvorum, Kvorum
@@ -126,31 +97,6 @@ enum PagePart {
         all, all.stream().filter(load -> !load.equals(ListFigures.FULL_LENGTH)).toList(), Map.of());
   }
 
-  private static Cases loopbackCases() {
-    List<LoadCase> data =
-        List.of(
-            closed(PUT, 256),
-            closed(PUT, 1),
-            closed(GET, 64),
-            closed(COMPARE_AND_SET, 64),
-            closed(Workload.SCAN, 16));
-    List<LoadCase> lock = List.of(closed(LOCK, 1));
-    List<LoadCase> all = Stream.concat(data.stream(), lock.stream()).toList();
-    return new Cases(all, all.subList(1, all.size()), Map.of(RHEAKV, data, ETCD, lock));
-  }
-
-  private static Cases recordsCases() {
-    List<LoadCase> jobs = List.of(closed(Workload.JOBS, 16), closed(Workload.SLOW_JOBS, 16));
-    List<LoadCase> rows =
-        List.of(closed(Workload.TABLE_INSERT, 16), closed(Workload.TABLE_LOOKUP, 16));
-    List<LoadCase> all = Stream.concat(jobs.stream(), rows.stream()).toList();
-    return new Cases(all, all.subList(1, all.size()), Map.of(PeerSystem.POSTGRES, jobs));
-  }
-
-  private static Cases terminals(Workload... places) {
-    return Cases.alike(Stream.of(places).map(place -> closed(place, 8)).toList());
-  }
-
   /** The systems of the part, without an earlier release. */
   List<PeerSystem> systems() {
     return systems;
@@ -162,7 +108,7 @@ enum PagePart {
 
   /** Whether {@code --earlier} adds a system to this part. */
   boolean takesEarlier() {
-    return !INDEPENDENT.contains(this) && this != APPLY && this != PUT_4K && this != RECORDS;
+    return COMPARISONS.contains(this);
   }
 
   /** The default limit of a system's warm-up, in seconds. */
@@ -170,7 +116,7 @@ enum PagePart {
     return this == STANDARD || this == SYNC_MODES ? 150 : 300;
   }
 
-  /** The minutes that a published part takes on two cores, with an earlier release; otherwise 0. */
+  /** The minutes that the part takes on two cores, with an earlier release. */
   int minutes() {
     return switch (this) {
       case STANDARD -> 16;
@@ -179,18 +125,7 @@ enum PagePart {
       case SYNC_MODES -> 6;
       case LISTS -> 7;
       case APPLY -> 2;
-      default -> 0;
     };
-  }
-
-  /** Whether each system has a result for each of its cases. */
-  boolean isComplete(CompareReport report) {
-    return systems().stream()
-        .allMatch(
-            system ->
-                cases().of(system).stream()
-                    .allMatch(
-                        load -> report.of(system).flatMap(each -> each.of(load)).isPresent()));
   }
 
   /** The file that the part's command leaves. */
@@ -198,15 +133,12 @@ enum PagePart {
     return this == APPLY ? "apply.json" : CompareReport.FILE;
   }
 
-  /**
-   * A new command that measures this part. A published comparison adds few rounds after the limit.
-   */
+  /** A new command that measures this part. A comparison adds few rounds after the limit. */
   Callable<Integer> command(double limitSeconds) {
     if (this == APPLY) {
       return new ApplyCommand();
     }
-    return CompareCommand.of(
-        cases, DEFAULT.contains(this) ? Plan.undisturbed(limitSeconds) : Plan.USUAL);
+    return CompareCommand.of(cases, Plan.undisturbed(limitSeconds));
   }
 
   /**

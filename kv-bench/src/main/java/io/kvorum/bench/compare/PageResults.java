@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The saved results of one published comparison.
@@ -25,9 +24,9 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
   /**
    * What a part was measured with. It is saved before the part's results.
    *
-   * @param release such as 0.10; null in results that a release before 0.10 has saved
+   * @param release such as 0.10
    */
-  record Origin(String commit, String command, @Nullable String release) {
+  record Origin(String commit, String command, String release) {
 
     static final String FILE = "origin.json";
 
@@ -37,9 +36,9 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
     String sentence(PagePart part) {
       List<PagePart> parts =
           PagePart.COMPARISONS.contains(part) ? PagePart.COMPARISONS : List.of(part);
-      return "Measured on "
-          + (release == null ? "" : "release " + release + ", ")
-          + ("commit " + commit + ". To repeat it, run `./kv bench page --parts ")
+      return "Measured on release "
+          + release
+          + (", commit " + commit + ". To repeat it, run `./kv bench page --parts ")
           + parts.stream().map(String::valueOf).collect(joining(","))
           + "`.";
     }
@@ -51,7 +50,7 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
 
     /** The release, for the end of a sentence. */
     String inBrackets() {
-      return release == null ? "" : " (release " + release + ")";
+      return " (release " + release + ")";
     }
   }
 

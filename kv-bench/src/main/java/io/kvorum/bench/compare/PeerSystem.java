@@ -12,8 +12,6 @@ import io.kvorum.bench.peer.kvorum.KvorumSync;
 import io.kvorum.bench.peer.kvorum.KvorumTls;
 import io.kvorum.bench.peer.kvorum.KvorumWithClient;
 import io.kvorum.bench.peer.postgres.Postgres;
-import io.kvorum.bench.peer.ratis.EmptyRatis;
-import io.kvorum.bench.peer.rocks.RawRocks;
 import io.kvorum.bench.tpcc.Scale;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +21,7 @@ enum PeerSystem {
   KVORUM_NOSYNC("kvorum-nosync", null, KvorumNosync.class.getName(), null),
   KVORUM_NOWAL("kvorum-nowal", null, KvorumNowal.class.getName(), null),
   KVORUM_GROUPS("kvorum-groups", null, KvorumGroups.class.getName(), null),
-  RATIS("ratis", null, EmptyRatis.class.getName(), null),
-  ROCKSDB("rocksdb", null, RawRocks.class.getName(), null),
   RHEAKV("rheakv", "rheakv", "io.kvorum.bench.peer.rheakv.RheaKv", null),
-  JGROUPS_RAFT("jgroups-raft", "jgroups-raft", "io.kvorum.bench.peer.jgroups.JgroupsRaft", null),
   ETCD("etcd", "etcd", "io.kvorum.bench.peer.etcd.Etcd", "etcd"),
   KVORUM_TLS("kvorum-tls", null, KvorumTls.class.getName(), null),
   KVORUM_CLIENT("kvorum-client", null, KvorumWithClient.class.getName(), null),
@@ -38,7 +33,6 @@ enum PeerSystem {
   KVORUM_LOCAL("kvorum-local", null, KvorumLocal.class.getName(), null),
   LOCAL_SYNC("local-sync", null, KvorumLocal.Sync.class.getName(), null);
 
-  /** Of every system that replicates. */
   static final int REPLICAS = 3;
 
   private final String text;
@@ -105,15 +99,6 @@ enum PeerSystem {
   /** Whether the system runs on the jars of an earlier release. */
   boolean isEarlier() {
     return this == KVORUM_EARLIER || this == EARLIER_SYNC;
-  }
-
-  int replicas() {
-    return this == ROCKSDB ? 1 : REPLICAS;
-  }
-
-  /** Whether each replica of the system takes requests. A follower of bare Ratis refuses them. */
-  boolean servesAtAnyReplica() {
-    return this != RATIS;
   }
 
   /** Its name on the command line and in tables. */

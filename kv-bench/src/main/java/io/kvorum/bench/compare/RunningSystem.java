@@ -59,7 +59,7 @@ final class RunningSystem implements AutoCloseable {
     this.hosts = hosts;
     this.placement = placement;
     this.processes = List.copyOf(processes);
-    this.replicas = this.processes.subList(0, system.replicas());
+    this.replicas = this.processes.subList(0, PeerSystem.REPLICAS);
     this.leaderFirst = new ArrayList<>(replicas);
     try {
       for (PeerProcess process : processes) {
@@ -114,11 +114,6 @@ final class RunningSystem implements AutoCloseable {
         && (!load.workload().hasTerminals() || system.runs(load.workload()))
         && (replicas.size() > 1 || !load.workload().isAtFollower())
         && (!system.hasClient() || load.workload().isForAnyReplica());
-  }
-
-  /** Whether the case needs callers at followers, and the followers would refuse them. */
-  boolean cannotSpread(LoadCase load) {
-    return placement.isSpread(load.workload()) && !system.servesAtAnyReplica();
   }
 
   /** The delays of this system, with the packets and fsyncs of some rounds. */

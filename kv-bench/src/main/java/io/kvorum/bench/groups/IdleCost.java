@@ -102,7 +102,7 @@ record IdleCost(String jar, int groups, Replica one, Replica many) {
           new PeerStart(
               KvorumIdle.class.getName(),
               Files.createDirectory(folder.resolve(name)).toString(),
-              new Place(i, hosts, ports, List.of(), 0, KEYS, 1),
+              new Place(i, hosts, ports, List.of(), 0, KEYS),
               1,
               i);
       nodes.add(PeerProcess.start(start, List.of(), jvm, logs.resolve(name + ".log")));

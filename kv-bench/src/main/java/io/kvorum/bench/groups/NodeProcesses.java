@@ -64,7 +64,7 @@ final class NodeProcesses implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       String name = "n" + (i + 1) + "-of-" + count;
       Place place =
-          new Place(i, Collections.nCopies(count, "127.0.0.1"), ports, List.of(), 0, keys, 1);
+          new Place(i, Collections.nCopies(count, "127.0.0.1"), ports, List.of(), 0, keys);
       PeerStart start =
           new PeerStart(
               factory.getName(),

@@ -16,7 +16,7 @@ public final class EarlierRelease {
   @Option(
       names = "--earlier",
       paramLabel = "DIR",
-      description = "Also measure the release whose jars are in this folder: 0.3 or later.")
+      description = "Also measure the release whose jars are in this folder: 0.10 or later.")
   private @Nullable Path folder;
 
   /** Refuses a folder that does not hold the release: this one would be measured in its place. */
@@ -25,10 +25,14 @@ public final class EarlierRelease {
       return;
     }
     String[] names = folder.toFile().list();
-    if (names == null || Stream.of(names).noneMatch(name -> name.matches("kv-raft-.*\\.jar"))) {
+    if (names == null
+        || Stream.of(names).filter(name -> name.matches("kv-(raft|records)-[0-9].*\\.jar")).count()
+            < 2) {
       throw new ParameterException(
           command.commandLine(),
-          "--earlier " + folder + " is not a folder that contains a kv-raft jar");
+          "--earlier "
+              + folder
+              + " is not a folder that contains the jars of kv-raft and kv-records");
     }
   }
 

@@ -14,7 +14,6 @@ import java.util.List;
  *     need one
  * @param memoryBytes the memory limit, for a system that has such a setting; 0: its default
  * @param keys how many keys are loaded
- * @param electionFactor by which the election timeouts of raw Ratis are longer; 1 in a measurement
  */
 public record Place(
     int self,
@@ -22,8 +21,7 @@ public record Place(
     List<Integer> ports,
     List<Integer> clientPorts,
     long memoryBytes,
-    int keys,
-    int electionFactor) {
+    int keys) {
 
   /** The host and port of that replica, with a colon between them. */
   public String address(int replica) {

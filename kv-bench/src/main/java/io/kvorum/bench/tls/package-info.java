@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * {@code kv bench tls}: the cost of TLS. Two clusters run in this JVM, one of them in plain text,
- * and are loaded in turns.
- */
+/** The certificates of replicas that are measured over TLS. */
 @NullMarked
 package io.kvorum.bench.tls;
 

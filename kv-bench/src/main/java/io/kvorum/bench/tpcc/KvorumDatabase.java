@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.bench.tpcc.Inputs.CustomerQuery;
@@ -30,9 +31,11 @@ import io.kvorum.bench.tpcc.Rows.StockKey;
 import io.kvorum.bench.tpcc.Rows.Warehouse;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -40,6 +43,9 @@ import java.util.stream.Stream;
 
 /** The workload on Kvorum's tables, with a work queue for the deliveries. */
 public final class KvorumDatabase implements Database {
+
+  /* Items never change, so a commit need not check them. */
+  private static final ReadOptions RECENT = ReadOptions.stale(Duration.ofSeconds(1));
 
   /** Key prefixes by which the store can be sharded: the stock, and the three tables of orders. */
   public static final List<String> SHARDS = List.of("stock", "order");
@@ -111,7 +117,7 @@ public final class KvorumDatabase implements Database {
     newOrders.in(tx).insert(new NewOrder(order));
 
     Map<Integer, Item> catalog =
-        BulkCalls.getConstants(items, tx, positions.stream().map(Position::item).toList());
+        items.getAll(positions.stream().map(Position::item).toList(), RECENT);
     if (catalog.size() < positions.size()) {
       throw new UnknownItemException();
     }
@@ -125,8 +131,8 @@ public final class KvorumDatabase implements Database {
       remaining.add(supply.afterSale(position.quantity(), at.warehouse()));
       ordered.add(position.toRow(order, price, supply.label(at.district())));
     }
-    BulkCalls.putAll(stock.in(tx), remaining);
-    BulkCalls.insertAll(lines.in(tx), ordered);
+    stock.in(tx).putAll(remaining);
+    lines.in(tx).insertAll(ordered);
     return Purchase.total(ordered, buyer.discount(), warehouse.tax() + district.tax());
   }
 
@@ -160,7 +166,7 @@ public final class KvorumDatabase implements Database {
             .in(tx)
             .entriesBy(BY_CUSTOMER)
             .under(buyer.warehouse(), buyer.district(), buyer.customer());
-    OrderKey latest = BulkCalls.first(bought.reverse()).orElseThrow().getValue().id();
+    OrderKey latest = Optional.ofNullable(bought.reverse().first()).orElseThrow().getValue().id();
     return rows(
         lines.in(tx).entries().under(latest.warehouse(), latest.district(), latest.number()));
   }
@@ -214,7 +220,7 @@ public final class KvorumDatabase implements Database {
   private void deliver(Transaction tx, DeliveryJob job) {
     List<OrderKey> oldest = new ArrayList<>();
     for (int district = 1; district <= Scale.DISTRICTS; district++) {
-      BulkCalls.first(newOrders.in(tx).entries().under(job.id().warehouse(), district))
+      Optional.ofNullable(newOrders.in(tx).entries().under(job.id().warehouse(), district).first())
           .ifPresent(entry -> oldest.add(entry.getKey()));
     }
     oldest.forEach(newOrders.in(tx)::remove);
@@ -279,7 +285,7 @@ public final class KvorumDatabase implements Database {
   private static <K, R extends Record> List<R> updateAll(
       Table<K, R> table, Stream<K> keys, UnaryOperator<R> change) {
     List<R> changed = table.getAll(keys.toList()).values().stream().map(change).toList();
-    BulkCalls.putAll(table, changed);
+    table.putAll(changed);
     return changed;
   }
 

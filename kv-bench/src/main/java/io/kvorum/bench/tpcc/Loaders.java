@@ -33,9 +33,7 @@ public final class Loaders {
   /** Opens a table. All tables must be open before other threads insert. */
   public <K, R extends Record> Table<K, R> open(Class<R> type, Table.Builder<K, R> builder) {
     Table<K, R> table = builder.open(kv);
-    byType.put(
-        type,
-        (tx, rows) -> BulkCalls.insertAll(table.in(tx), rows.stream().map(type::cast).toList()));
+    byType.put(type, (tx, rows) -> table.in(tx).insertAll(rows.stream().map(type::cast).toList()));
     return table;
   }
 

@@ -27,9 +27,6 @@ import picocli.CommandLine;
 @Tag("slow")
 final class CompareCommandTest {
 
-  /** Raw Ratis fails the requests of a leader that steps down, as one in a cold JVM may. */
-  private static final int ELECTION_FACTOR = 8;
-
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
 
@@ -42,7 +39,7 @@ final class CompareCommandTest {
         "--warmup-limit=0 | --warmup-limit is 0; it must be between 1 and 3600",
         "--steal-retries=-1 | --steal-retries is -1; it must be between 0 and",
         "--warmup=1 --warmup-limit=9 | --warmup is a fixed time",
-        "--earlier=src | --earlier src is not a folder that contains a kv-raft jar",
+        "--earlier=src | --earlier src is not a folder that contains the jars of kv-raft and",
         "--workloads=tpcc --rates=10 | and no --rates",
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
         "--workloads=tatp-get --rates=10 | and no --rates",
@@ -67,7 +64,7 @@ final class CompareCommandTest {
     Path results = folder.resolve("results");
     int exit =
         run(
-            "--systems=rocksdb,ratis,rheakv",
+            "--systems=kvorum,kvorum-nowal,rheakv",
             "--workloads=put,get",
             "--keys=1000",
             "--in-flight=8",
@@ -76,15 +73,15 @@ final class CompareCommandTest {
             "--warmup=0",
             "--dir=" + folder,
             "--out=" + results);
-    assertThat(err.toString()).contains("rocksdb is up", "ratis is up");
+    assertThat(err.toString()).contains("kvorum is up", "kvorum-nowal is up");
     assertThat(exit).isZero();
     // The third one's jars are never on the class path of a test.
-    assertThat(out.toString()).contains("rheakv is skipped: ", "rocksdb/it", "put, 8 in flight");
+    assertThat(out.toString()).contains("rheakv is skipped: ", "kvorum/it", "put, 8 in flight");
     JsonNode report = new ObjectMapper().readTree(results.resolve("compare.json").toFile());
     assertThat(report.at("/systems").size()).isEqualTo(2);
-    assertThat(report.at("/systems/0/system").asText()).isEqualTo("rocksdb");
+    assertThat(report.at("/systems/0/system").asText()).isEqualTo("kvorum");
     assertThat(report.at("/systems/0/results").size()).isEqualTo(2);
-    assertThat(report.at("/systems/1/results").size()).as("ratis takes writes only").isEqualTo(1);
+    assertThat(report.at("/systems/1/results").size()).isEqualTo(2);
     boolean counted = BlockDevice.of(folder).settledBytes() != null;
     for (JsonNode system : report.get("systems")) {
       JsonNode put = system.at("/costs/0");
@@ -95,10 +92,10 @@ final class CompareCommandTest {
       // 24-byte keys and 100-byte values, on a disk at the least once.
       assertThat(cost.path("DISK").asDouble(counted ? 0 : 125)).isGreaterThan(124);
     }
-    JsonNode ratis = report.at("/systems/1/costs/0/anOperation");
-    assertThat(ratis.get("FOLLOWER_ALLOCATED").asDouble()).isPositive();
+    JsonNode nowal = report.at("/systems/1/costs/0/anOperation");
+    assertThat(nowal.get("FOLLOWER_ALLOCATED").asDouble()).isPositive();
     // To two followers, where the system tells.
-    assertThat(ratis.path("LEADER_SENT").asDouble(249)).isGreaterThan(248);
+    assertThat(nowal.path("LEADER_SENT").asDouble(249)).isGreaterThan(248);
     for (JsonNode system : report.get("systems")) {
       for (JsonNode result : system.get("results")) {
         assertThat(result.get("errors").asLong()).isZero();
@@ -136,8 +133,8 @@ final class CompareCommandTest {
 
     int exit =
         run(
-            "--systems=ratis",
-            "--workloads=put,hot-put",
+            "--systems=kvorum",
+            "--workloads=put",
             "--round-trip=20",
             "--fsync=10",
             "--in-flight=1",
@@ -148,21 +145,19 @@ final class CompareCommandTest {
             "--dir=" + folder,
             "--out=" + results);
 
-    assertThat(err.toString()).contains("ratis is up");
+    assertThat(err.toString()).contains("kvorum is up");
     assertThat(exit).isZero();
-    assertThat(out.toString())
-        .contains("20.00 ms added to a round trip", "ratis: without load")
-        .contains("ratis is left out where callers are at all replicas");
-    SystemResult ratis =
+    assertThat(out.toString()).contains("20.00 ms added to a round trip", "kvorum: without load");
+    SystemResult kvorum =
         Json.read(Files.readString(results.resolve("compare.json")), CompareReport.class)
             .systems()
             .get(0);
     // Lower bounds only: a slow machine adds time.
-    assertThat(ratis.delays().probed()).hasSize(3);
-    assertThat(ratis.delays().packets().meanMillis()).isGreaterThanOrEqualTo(10);
-    assertThat(ratis.delays().fsyncs().meanMillis()).isGreaterThanOrEqualTo(10);
-    assertThat(ratis.results()).hasSize(1);
-    assertThat(ratis.results().get(0).sinceSent().p50()).isGreaterThanOrEqualTo(30_000);
+    assertThat(kvorum.delays().probed()).hasSize(3);
+    assertThat(kvorum.delays().packets().meanMillis()).isGreaterThanOrEqualTo(10);
+    assertThat(kvorum.delays().fsyncs().meanMillis()).isGreaterThanOrEqualTo(10);
+    assertThat(kvorum.results()).hasSize(1);
+    assertThat(kvorum.results().get(0).sinceSent().p50()).isGreaterThanOrEqualTo(30_000);
   }
 
   @Test
@@ -269,7 +264,7 @@ final class CompareCommandTest {
   }
 
   private int run(String... arguments) {
-    return new CommandLine(new CompareCommand(ELECTION_FACTOR))
+    return new CommandLine(new CompareCommand())
         .setOut(new PrintWriter(out))
         .setErr(new PrintWriter(err))
         .execute(arguments);

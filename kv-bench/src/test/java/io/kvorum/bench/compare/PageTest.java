@@ -206,15 +206,6 @@ final class PageTest {
   }
 
   @Test
-  void resultsThatNameNoReleaseAreStillPublished() throws IOException {
-    Files.writeString(
-        results.resolve("tables").resolve(PageResults.Origin.FILE),
-        "{\"commit\": \"def5678\", \"command\": \"./kv bench page\"}");
-
-    assertThat(write(Page.FILE)).contains(TPCC_ROW, "Measured on commit def5678.");
-  }
-
-  @Test
   void theMethodPageHasTheCommandTheWarmUpAndTheEarlierRelease() throws IOException {
     assertThat(write(MethodPage.FILE))
         .containsOnlyOnce("- `./kv bench page --minutes 45`, on commit abc1234.")
@@ -236,21 +227,6 @@ final class PageTest {
 
     assertThat(rectangles.getLength()).as("with the background").isEqualTo(1 + 18);
     assertThat(left(rectangles, 18)).isLessThan(left(rectangles, 1));
-  }
-
-  @Test
-  void aPartIsCompleteOnlyIfEachSystemHasEachOfItsCases() {
-    PagePart part = PagePart.RECORDS;
-    SystemResult otherCases = result(PagePart.TABLES, PeerSystem.POSTGRES);
-
-    assertThat(part.isComplete(report(part, system -> system))).isTrue();
-    assertThat(
-            part.isComplete(
-                report(
-                    part,
-                    system -> system.system().equals(otherCases.system()) ? otherCases : system)))
-        .isFalse();
-    assertThat(part.isComplete(report(part, system -> result(part, PeerSystem.KVORUM)))).isFalse();
   }
 
   private static double left(NodeList rectangles, int index) {
@@ -453,17 +429,15 @@ final class PageTest {
 
     assertThat(command(given).options(PagePart.TABLES, results)).contains(given);
     assertThat(command().options(PagePart.TABLES, results)).contains("--rounds=7", "--seconds=3");
-    assertThat(command().options(PagePart.LOOPBACK, results))
-        .contains("--rounds=3", "--seconds=30");
   }
 
   @Test
   void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
     PageCommand command = command("--minutes=70");
 
-    assertThat(command.limitSeconds(PagePart.DEFAULT, 0)).isEqualTo(15 * 60);
+    assertThat(command.limitSeconds(List.of(PagePart.values()), 0)).isEqualTo(15 * 60);
     assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(59 * 60);
-    assertThat(command().limitSeconds(PagePart.DEFAULT, 0)).isInfinite();
+    assertThat(command().limitSeconds(List.of(PagePart.values()), 0)).isInfinite();
   }
 
   @Test
@@ -473,7 +447,7 @@ final class PageTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"--all --parts=apply", "--steal-retries=-1", "--minutes=0", "--rounds=0"})
+  @CsvSource({"--saved --parts=apply", "--steal-retries=-1", "--minutes=0", "--rounds=0"})
   void aBadOptionIsRefused(String options) {
     assertThatThrownBy(command(options.split(" ", -1))::call)
         .isInstanceOf(CommandLine.ParameterException.class);

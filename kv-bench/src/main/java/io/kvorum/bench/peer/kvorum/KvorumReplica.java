@@ -4,7 +4,6 @@ package io.kvorum.bench.peer.kvorum;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.bench.load.KvTarget;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.raft.KvNode;
 import java.io.File;
@@ -41,11 +40,8 @@ class KvorumReplica extends KvTarget {
 
   /** The file from which this process has loaded Kvorum. */
   static String jar() {
-    return origin(KvNode.class).getName();
-  }
-
-  static File origin(Class<?> type) {
-    return new File(type.getProtectionDomain().getCodeSource().getLocation().getPath());
+    return new File(KvNode.class.getProtectionDomain().getCodeSource().getLocation().getPath())
+        .getName();
   }
 
   static String members(Place place) {

@@ -8,7 +8,6 @@ import io.kvorum.api.Routes;
 import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
-import io.kvorum.bench.load.KvTarget;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
 import io.kvorum.raft.KvGroups;

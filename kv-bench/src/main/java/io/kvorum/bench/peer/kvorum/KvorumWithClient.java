@@ -4,7 +4,6 @@ package io.kvorum.bench.peer.kvorum;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.Target;
-import io.kvorum.bench.load.KvTarget;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
 import io.kvorum.raft.KvorumClient;

@@ -53,6 +53,6 @@ final class PostgresArchiveTest {
   }
 
   private static Place place(int self, List<Integer> ports) {
-    return new Place(self, List.of("127.0.0.1", "127.0.0.1"), ports, List.of(), 64 << 20, 0, 1);
+    return new Place(self, List.of("127.0.0.1", "127.0.0.1"), ports, List.of(), 64 << 20, 0);
   }
 }

@@ -68,6 +68,6 @@ final class PostgresRegisterTest {
   }
 
   private static Place place(int self, List<Integer> ports) {
-    return new Place(self, List.of("127.0.0.1", "127.0.0.1"), ports, List.of(), 0, 0, 1);
+    return new Place(self, List.of("127.0.0.1", "127.0.0.1"), ports, List.of(), 0, 0);
   }
 }
