@@ -9,6 +9,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -460,7 +462,7 @@ final class Bucket implements AutoCloseable {
               + (code != null && code.matches("(KMS\\.)?[A-Za-z]{1,64}") ? " " + code : "")
               + advice(e, code),
           cause(key, e.statusCode(), String.valueOf(code)));
-    } catch (SdkException e) {
+    } catch (SdkException | UncheckedIOException e) {
       Throwable root = e;
       while (root.getCause() != null && !(root instanceof CancelledException)) {
         root = root.getCause();
@@ -473,9 +475,21 @@ final class Bucket implements AutoCloseable {
       throw failed(
           done,
           key,
-          DiskError.reason(root) + " (" + server() + ")",
+          reason(root) + " (" + server() + ")",
           mayPass ? new Outages.Outage(root) : root);
     }
+  }
+
+  private static String reason(Throwable root) {
+    String said = DiskError.reason(root);
+    if (root instanceof UnknownHostException) {
+      return "unknown host " + said;
+    }
+    return said.contains("'sso' service module")
+        ? "the AWS profile uses single sign-on, which needs the SDK's modules sso and ssooidc. Add"
+            + " them, or set the variables that 'aws configure export-credentials --format env'"
+            + " prints"
+        : said;
   }
 
   private String advice(S3Exception refusal, @Nullable String code) {

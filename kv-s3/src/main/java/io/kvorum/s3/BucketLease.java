@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ final class BucketLease implements BackupStorage.Lock {
 
   static final Duration TERM = Duration.ofSeconds(16);
   private static final long RELIED_ON_NANOS = TERM.toNanos() / 2;
+  private static final int RELEASE_ATTEMPTS = 3;
   private static final String FREE = "free\n";
 
   private final Bucket bucket;
@@ -48,13 +50,16 @@ final class BucketLease implements BackupStorage.Lock {
   private final String holder;
   private final Worker renewer;
 
-  // Guarded by this.
-  private String etag = "";
+  private final ReentrantLock writing = new ReentrantLock();
+
+  // Guarded by writing.
+  private Optional<String> etag = Optional.empty(); // of the object as it was last seen
   private long renewals;
 
   private volatile HostTime renewed; // when the last successful write began
   private volatile HostTime answered; // and when it ended
 
+  private volatile boolean mayHold; // a write of this holder may have reached the bucket
   private volatile boolean isLost;
 
   /**
@@ -87,38 +92,54 @@ final class BucketLease implements BackupStorage.Lock {
   }
 
   /** Throws StoreLockedException if another writer holds the lease. May be repeated if it fails. */
-  synchronized void take() throws IOException {
-    Optional<Bucket.SmallObject> old = bucket.readSmall(key);
-    if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
-        .filter(lock -> !isHeldBy(formerHolders.getOrDefault(key, holder), lock))
-        .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
-        .isPresent()) {
-      throw inUse();
-    }
-    renewed = scheduler.hostTime();
-    etag = write(this::nextContent, old.map(Bucket.SmallObject::etag)).orElseThrow(this::inUse);
-    answered = scheduler.hostTime();
+  void take() throws IOException {
+    writing.lock();
+    try {
+      Optional<Bucket.SmallObject> old = bucket.readSmall(key);
+      if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
+          .filter(lock -> !isHeldBy(formerHolders.getOrDefault(key, holder), lock))
+          .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
+          .isPresent()) {
+        throw inUse();
+      }
+      renewed = scheduler.hostTime();
+      answered = renewed;
+      etag = old.map(Bucket.SmallObject::etag);
+      mayHold = true;
+      if (!write(this::nextContent)) {
+        mayHold = false;
+        throw inUse();
+      }
+      answered = scheduler.hostTime();
 
-    held.add(this);
-    renewer.start();
+      held.add(this);
+      renewer.start();
+    } finally {
+      writing.unlock();
+    }
   }
 
   /** Refuses a server that would let two writers hold this lease, or nobody renew it. */
-  synchronized void checkConditions() throws IOException {
-    if (!bucket.knowsEtagForm()) {
-      renew();
-    }
-    check();
-    for (String wrong : new String[] {null, '"' + "0".repeat(32) + '"'}) {
-      Optional<String> written = bucket.put(key, nextContent(), wrong);
-      if (written.isPresent()) {
-        etag = written.get();
-        throw new InvalidArgumentException(
-            "the server of "
-                + directory
-                + " ignores If-Match or If-None-Match on a write, so it cannot prevent"
-                + " concurrent writers; use a server that supports conditional writes");
+  void checkConditions() throws IOException {
+    writing.lock();
+    try {
+      if (!bucket.knowsEtagForm()) {
+        renew();
       }
+      check();
+      for (String wrong : new String[] {null, '"' + "0".repeat(32) + '"'}) {
+        Optional<String> written = bucket.put(key, nextContent(), wrong);
+        if (written.isPresent()) {
+          etag = written;
+          throw new InvalidArgumentException(
+              "the server of "
+                  + directory
+                  + " ignores If-Match or If-None-Match on a write, so it cannot prevent"
+                  + " concurrent writers; use a server that supports conditional writes");
+        }
+      }
+    } finally {
+      writing.unlock();
     }
   }
 
@@ -127,30 +148,35 @@ final class BucketLease implements BackupStorage.Lock {
   }
 
   /* A write whose answer was lost makes the next attempt fail, although this holder has won. */
-  private Optional<String> write(Supplier<byte[]> content, Optional<String> expected)
-      throws IOException {
-    Optional<String> written = bucket.put(key, content.get(), expected.orElse(null));
-    if (written.isPresent()) {
-      return written;
+  private boolean write(Supplier<byte[]> content) throws IOException {
+    Optional<String> written = bucket.put(key, content.get(), etag.orElse(null));
+    if (written.isEmpty()) {
+      written =
+          bucket
+              .readSmall(key)
+              .filter(lock -> isHeldBy(holder, lock))
+              .flatMap(lock -> bucket.put(key, content.get(), lock.etag()));
     }
-    return bucket
-        .readSmall(key)
-        .filter(lock -> isHeldBy(holder, lock))
-        .flatMap(lock -> bucket.put(key, content.get(), lock.etag()));
+    if (written.isPresent()) {
+      etag = written;
+    }
+    return written.isPresent();
   }
 
-  private synchronized void renew() throws IOException {
-    HostTime begin = scheduler.hostTime();
-    if (!isLost && !renewer.isStopping()) {
-      Optional<String> written = write(this::nextContent, Optional.of(etag));
-      if (written.isPresent()) {
-        etag = written.get();
-        renewed = begin;
-        answered = scheduler.hostTime();
-
-      } else {
-        isLost = true;
+  private void renew() throws IOException {
+    writing.lock();
+    try {
+      HostTime begin = scheduler.hostTime();
+      if (!isLost && !renewer.isStopping()) {
+        if (write(this::nextContent)) {
+          renewed = begin;
+          answered = scheduler.hostTime();
+        } else {
+          isLost = true;
+        }
       }
+    } finally {
+      writing.unlock();
     }
   }
 
@@ -197,7 +223,9 @@ final class BucketLease implements BackupStorage.Lock {
   @Override
   public void close() {
     renewer.stop();
-    if (held.remove(this) && !isLost) {
+    held.remove(this);
+    if (mayHold && !isLost) {
+      mayHold = false;
       formerHolders.put(key, holder);
       if (scheduler.hostTime().minNanosSince(answered) < RELIED_ON_NANOS) {
         release();
@@ -205,11 +233,29 @@ final class BucketLease implements BackupStorage.Lock {
     }
   }
 
-  private synchronized void release() {
+  /* The SDK sends nothing from an interrupted thread, and an interrupt ends its request. */
+  private void release() {
+    boolean wasInterrupted = Thread.interrupted();
+    writing.lock();
     try {
-      Optional<String> unused = write(() -> FREE.getBytes(US_ASCII), Optional.of(etag));
+      for (int i = 0; i < RELEASE_ATTEMPTS && !tryRelease() && Thread.interrupted(); i++) {
+        wasInterrupted = true;
+      }
+    } finally {
+      writing.unlock();
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private boolean tryRelease() {
+    try {
+      boolean unused = write(() -> FREE.getBytes(US_ASCII));
+      return true;
     } catch (IOException | UnavailableException e) {
       LOG.debug("could not release the lock of {}; it will expire", directory, e);
+      return false;
     }
   }
 }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,11 +26,14 @@ import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.endpoints.Endpoint;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointParams;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 
 /**
  * A folder of backups in an S3-compatible bucket. Each call that writes, lists, verifies, prunes or
@@ -227,35 +231,29 @@ public final class S3Folder implements AutoCloseable {
     }
 
     S3Folder open(Scheduler scheduler) {
-      Bucket requests =
-          new Bucket(client(), bucket, encryptionKey, new Outages(patience, scheduler));
       return new S3Folder(
-          new BucketFileSystem(requests, prefix, commitInterval, scheduler).folder());
+          new BucketFileSystem(connect(scheduler), prefix, commitInterval, scheduler).folder());
+    }
+
+    Bucket connect(Scheduler scheduler) {
+      return new Bucket(client(), bucket, encryptionKey, new Outages(patience, scheduler));
     }
 
     /* Many servers know neither the SDK's newer checksums nor its chunks. */
     private S3Client client() {
-      UrlConnectionHttpClient.Builder http =
-          UrlConnectionHttpClient.builder()
-              .connectionTimeout(Bucket.TIMEOUT)
-              .socketTimeout(Bucket.TIMEOUT.multipliedBy(6));
-      TrustManager[] authorities = trusted;
-      if (authorities != null) {
-        http.tlsTrustManagersProvider(() -> authorities);
-      }
+      Connections connections = new Connections(trusted);
       S3ClientBuilder client =
           S3Client.builder()
-              .httpClientBuilder(http)
+              .httpClient(UrlConnectionHttpClient.create(connections))
+              .endpointProvider(Builder::address)
               .defaultsMode(DefaultsMode.STANDARD)
               .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
               .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
               .serviceConfiguration(
                   s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
-              .overrideConfiguration(this::configure);
+              .overrideConfiguration(more -> configure(more, connections));
       if (endpoint != null) {
-        client.endpointOverride(endpoint).forcePathStyle(true);
-      } else if (hasEndpointSetting()) {
-        client.forcePathStyle(true);
+        client.endpointOverride(endpoint);
       }
       if (region != null) {
         client.region(region);
@@ -271,20 +269,21 @@ public final class S3Folder implements AutoCloseable {
       }
     }
 
-    private static boolean hasEndpointSetting() {
-      return Stream.of(
-              System.getenv("AWS_ENDPOINT_URL"),
-              System.getenv("AWS_ENDPOINT_URL_S3"),
-              System.getProperty("aws.endpointUrl"),
-              System.getProperty("aws.endpointUrlS3"))
-          .anyMatch(url -> url != null && !url.isBlank());
+    /* Only Amazon's servers have a host name for each bucket. */
+    private static CompletableFuture<Endpoint> address(S3EndpointParams request) {
+      return S3EndpointProvider.defaultProvider()
+          .resolveEndpoint(
+              request.endpoint() == null
+                  ? request
+                  : request.toBuilder().forcePathStyle(true).build());
     }
 
-    private void configure(ClientOverrideConfiguration.Builder client) {
+    private void configure(ClientOverrideConfiguration.Builder client, Connections connections) {
       client
           .apiCallAttemptTimeout(Bucket.TIMEOUT)
           .retryStrategy(AwsRetryStrategy.standardRetryStrategy())
-          .executionInterceptors(interceptors);
+          .executionInterceptors(interceptors)
+          .addExecutionInterceptor(connections);
       if (endpoint != null && region != null && keys != null) {
         client.defaultProfileFile(ProfileFile.aggregator().build());
       }

@@ -19,20 +19,13 @@ import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.s3.MemoryServer.Call;
 import io.kvorum.s3.MemoryServer.Fault;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -169,29 +162,8 @@ class BucketProvidersTest {
 
   @Test
   void aPrivateAuthorityIsTrustedOnlyWhenNamed() throws Exception {
-    Path keys = dir.resolve("server.p12");
-    char[] password = "password".toCharArray();
-    List<String> command =
-        new ArrayList<>(
-            List.of(Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
-    command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-alias", "s3", "-dname", "CN=s3"));
-    command.addAll(
-        List.of(
-            "-ext", "san=ip:127.0.0.1", "-storepass", "password", "-keystore", keys.toString()));
-    assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
-    KeyStore store = KeyStore.getInstance(keys.toFile(), password);
-    KeyManagerFactory managers =
-        KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    managers.init(store, password);
-    SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(managers.getKeyManagers(), null, null);
-    Path ca =
-        Files.writeString(
-            dir.resolve("ca.pem"),
-            "-----BEGIN CERTIFICATE-----\n"
-                + Base64.getMimeEncoder().encodeToString(store.getCertificate("s3").getEncoded())
-                + "\n-----END CERTIFICATE-----\n");
-    try (MemoryServer server = MemoryServer.withTls(tls);
+    Path ca = dir.resolve("ca.pem");
+    try (MemoryServer server = MemoryServer.withTls(ca);
         S3Folder distrusting = server.folder().open()) {
       assertThatThrownBy(() -> BackupFolder.list(distrusting.path()))
           .isInstanceOf(UnavailableException.class)

@@ -2,6 +2,7 @@
 package io.kvorum.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -10,14 +11,20 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +36,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +107,13 @@ final class MemoryServer implements AutoCloseable {
     }
   }
 
+  /** Where a request stops until the server closes. */
+  enum Stall {
+    BEFORE_UPLOAD,
+    BEFORE_ANSWER,
+    IN_ANSWER
+  }
+
   private record Answer(int status, byte[] body) {
     Answer(int status, String body) {
       this(status, body.getBytes(UTF_8));
@@ -106,6 +123,7 @@ final class MemoryServer implements AutoCloseable {
   final NavigableMap<String, Item> items = new ConcurrentSkipListMap<>();
   final List<Call> calls = new CopyOnWriteArrayList<>();
   final AtomicLong downloaded = new AtomicLong();
+  final AtomicReference<@Nullable Stall> nextStall = new AtomicReference<>();
   volatile Function<Call, Fault> rule = call -> Fault.NONE;
 
   private final Map<String, SortedMap<Integer, byte[]>> uploads = new HashMap<>(); // by hash
@@ -124,7 +142,29 @@ final class MemoryServer implements AutoCloseable {
     http.start();
   }
 
-  static MemoryServer withTls(SSLContext tls) throws IOException {
+  /** Writes the certificate of the server to a file. */
+  static MemoryServer withTls(Path ca) throws Exception {
+    Path keys = ca.resolveSibling("server.p12");
+    char[] password = "password".toCharArray();
+    List<String> command =
+        new ArrayList<>(
+            List.of(Path.of(System.getProperty("java.home"), "bin", "keytool").toString()));
+    command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-alias", "s3", "-dname", "CN=s3"));
+    command.addAll(
+        List.of(
+            "-ext", "san=ip:127.0.0.1", "-storepass", "password", "-keystore", keys.toString()));
+    assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+    KeyStore store = KeyStore.getInstance(keys.toFile(), password);
+    KeyManagerFactory managers =
+        KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    managers.init(store, password);
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(managers.getKeyManagers(), null, null);
+    Files.writeString(
+        ca,
+        "-----BEGIN CERTIFICATE-----\n"
+            + Base64.getMimeEncoder().encodeToString(store.getCertificate("s3").getEncoded())
+            + "\n-----END CERTIFICATE-----\n");
     HttpsServer https = HttpsServer.create();
     https.setHttpsConfigurator(new HttpsConfigurator(tls));
     return new MemoryServer(https);
@@ -152,8 +192,10 @@ final class MemoryServer implements AutoCloseable {
   }
 
   private void serve(HttpExchange exchange) throws IOException {
+    stallAt(Stall.BEFORE_UPLOAD);
     Call call = call(exchange);
     calls.add(call);
+    stallAt(Stall.BEFORE_ANSWER);
     Fault fault = rule.apply(call);
     Headers out = exchange.getResponseHeaders();
     if (fault == Fault.REPEATED) {
@@ -178,6 +220,8 @@ final class MemoryServer implements AutoCloseable {
     if (body.length > 0) {
       downloaded.addAndGet(length);
       exchange.sendResponseHeaders(answer.status, body.length);
+      exchange.getResponseBody().flush();
+      stallAt(Stall.IN_ANSWER);
       exchange.getResponseBody().write(body, 0, length);
       exchange.getResponseBody().flush();
     } else if (!isCut) {
@@ -187,6 +231,16 @@ final class MemoryServer implements AutoCloseable {
       throw new IOException("the server drops the connection");
     }
     exchange.close();
+  }
+
+  private void stallAt(Stall place) throws IOException {
+    if (nextStall.compareAndSet(place, null)) {
+      try {
+        new CountDownLatch(1).await();
+      } catch (InterruptedException closed) {
+        throw new InterruptedIOException();
+      }
+    }
   }
 
   private static Call call(HttpExchange exchange) throws IOException {
@@ -333,7 +387,7 @@ final class MemoryServer implements AutoCloseable {
 
   @Override
   public void close() {
-    http.stop(0);
     threads.shutdownNow();
+    http.stop(0);
   }
 }
