@@ -60,20 +60,19 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
             .strip());
   }
 
-  /* The file, its database, the notice without --from, and the text without and with --from. */
+  /* The file, its database, the refusal without --from, and the text by a spreadsheet and by the database. */
   static Stream<Arguments> twoReadings() {
     return Stream.of(
-        Arguments.of("id,text\n1,\"\"\n", "postgres", "may be the empty text", null, ""),
+        Arguments.of("id,text\n1,\"\"\n", "postgres", "null or the empty text", null, ""),
         Arguments.of("id,text\n1,'+47\n", "postgres", "apostrophe", "+47", "'+47"),
         Arguments.of("id,text\n1,\"\"\"\"\"\"\n", "sqlite", "string of JSON", "", "\"\""),
-        Arguments.of("id\ttext\n1\t\\N\n", "postgres", "for null", "\\N", null),
-        Arguments.of("id\ttext\n1\t\n", "mysql", "may be the empty text", null, ""),
-        Arguments.of("id\ttext\n1\tNULL\n", "mysql", "for null", "NULL", null),
+        Arguments.of("id\ttext\n1\t\\N\n", "postgres", "null or a text", "\\N", null),
+        Arguments.of("id\ttext\n1\t\n", "mysql", "null or the empty text", null, ""),
+        Arguments.of("id\ttext\n1\tNULL\n", "mysql", "null or a text", "NULL", null),
         Arguments.of("id\ttext\n1\ta\\nC:\\\\t\n", "mysql", "escapes", "a\\nC:\\\\t", "a\nC:\\t"),
-        Arguments.of("\"id\",\"text\"\n\"1\",\\N\n", "mysql", "for null", "\\N", null),
-        Arguments.of("\"id\",\"text\"\n\"1\",\"a\\\\b\"\n", "mysql", "escapes", "a\\\\b", "a\\b"),
+        Arguments.of("\"id\",\"text\"\n\"1\",\\N\n", "mysql", "null or a text", "\\N", null),
         Arguments.of("id|text\n1|\"a\"\n", "sqlite", "double quotes", "a", "\"a\""),
-        Arguments.of("id\ttext\n1\t\"a\n2\tb\"\n", "sqlite", "look like rows", "a\n2\tb", "\"a"));
+        Arguments.of("id\ttext\n1\t\"a\n2\tb\"\n", "sqlite", "several rows", "a\n2\tb", "\"a"));
   }
 
   @ParameterizedTest
@@ -81,19 +80,20 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
   void twoReadings(
       String file, String from, String notice, @Nullable String plain, @Nullable String meant)
       throws IOException {
-    assertThat(load(0, "", file).err().lines().filter(line -> line.contains(notice)))
-        .singleElement()
-        .asString()
-        .contains("line 2: ", "--from");
+    assertThat(load(2, "", file).err()).contains("line 2: ", notice, "--from spreadsheet");
+    assertThat(notes.entries().count()).isZero();
+    load(0, "--from spreadsheet", file);
     assertThat(notes.get(1L)).extracting(Note::text).isEqualTo(plain);
-    assertThat(load(0, "--from " + from, file).err()).doesNotContain("--from");
+    assertThat(load(0, "--from " + from + (file.contains("|") ? " --format tsv" : ""), file).err())
+        .doesNotContain("--from");
     assertThat(notes.get(1L)).extracting(Note::text).isEqualTo(meant);
   }
 
   @Test
-  void hexIsNoticedWithoutTheFlagAndReadWithIt() throws IOException {
+  void hexNeedsItsOrigin() throws IOException {
     for (String file : List.of("id,hash\n1,0CC175B9\n", "[{\"id\":1,\"hash\":\"0CC175B9\"}]")) {
-      assertThat(load(0, "", file).err()).contains("look like hex");
+      assertThat(load(2, "", file).err()).contains("in hex or in Base64");
+      load(0, "--from spreadsheet", file);
       assertThat(notes.get(1L))
           .extracting(Note::hash)
           .isEqualTo(Base64.getDecoder().decode("0CC175B9"));
@@ -110,15 +110,18 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
   }
 
   @Test
-  void ourOwnExportsAndOrdinaryFilesGetNoSuchNotice() throws IOException {
+  void ourOwnExportsAndOrdinaryFilesNeedNoOption() throws IOException {
     List<String> texts = List.of("", "NULL", "\\N", "+47", "\"a\"", "C:\\new", "a\tb\n2\tc");
     for (int id = 0; id < texts.size(); id++) {
-      notes.put(new Note(id, texts.get(id), new byte[] {-1, 1, 2}, null, null, null, texts));
+      notes.put(new Note(id, texts.get(id), new byte[3], null, null, null, texts));
     }
     notes.put(new Note(-1, null, null, null, null, null, null));
     for (String format : List.of("csv", "tsv", "jsonl")) {
       Path file = dir.resolve("export." + format);
       run(0, "tables export notes " + file);
+      Path earlier = dir.resolve("earlier." + format);
+      run(0, "tables export --without-base --without-expiries notes " + earlier);
+      assertThat(run(0, "tables import notes " + earlier).err()).contains("8 unchanged");
       assertThat(run(0, "tables import notes " + file).err())
           .contains("8 unchanged")
           .doesNotContain("--from");
@@ -140,7 +143,7 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
   void noRuleForSpreadsheetsApplies() throws IOException {
     load(0, "--from postgres", "id,text\n1,007\n1234567890123456789,a\n");
     assertThat(load(0, "--from postgres", "id,text\n1,7\n2,#N/A\n1234567890123460000, a \n").err())
-        .contains("2 new, 1 changed", "1 stored text of field text");
+        .contains("2 new, 1 changed");
     assertThat(Stream.of(1L, 2L, 1234567890123460000L).map(notes::get))
         .extracting(Note::text)
         .containsExactly("7", "#N/A", " a ");
@@ -157,7 +160,7 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
             "postgres", "id\ttext\n1\ta\n2\tC:\\data\n", "line 3: field text", "--format csv"),
         Arguments.of("postgres", "id,text\n1,a\n(1 row)\n", "line 3", "1 cell,"),
         Arguments.of("postgres", "id,text\n1,a\n2,\"b", "line 3", "malformed"),
-        Arguments.of("mysql", "id\ttext\n1\ta\rb\n2\tb\\", "line 3: field text", "backslash"),
+        Arguments.of("mysql", "id\ttext\n1\ta\rb\n2\tb\\x\n", "line 3: field text", "backslash"),
         Arguments.of("mysql", "id\thash\n1\t0x\n2\t\u00e9\n", "line 3: field hash", "with hex()"),
         Arguments.of(
             "mysql", "id\tat\n1\tNULL\n2\t2030-01-31 12:00:00\n", "line 3: field at", "--zone"),
@@ -166,6 +169,9 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
             "id\tat\n2\t0000-00-00 00:00:00\n",
             "line 2: field at",
             "not a valid"),
+        Arguments.of("mysql", "id\ttext\n1\ta\n2\tcut", "line 3", "no line end"),
+        Arguments.of("postgres", "id\ttext\n1\t\"a\"\n", "line 2: field text", "--format tsv"),
+        Arguments.of("postgres", "id,text\n1,\\N\n", "line 2: field text", "--format tsv"),
         Arguments.of("mysql", "1\ta\n", "rows", "header is missing"),
         Arguments.of("sqlite", "id|text\n1|a|b\n", "line 2", "3 cells"),
         Arguments.of("sqlite", "id,at\n1,1714564800\n", "line 2: field at", "2030-01-31 12:00:00Z"),
@@ -185,7 +191,7 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
   @Test
   void refusalsWithoutTheFlagShowTheWay() throws IOException {
     assertThat(load(2, "", "id,tags,hash,at\n1,{a},\\x00,1714564800\n").err())
-        .contains("not for an array", "look like hex", "--from postgres", "2030-01-31 12:00:00Z");
+        .contains("an array of PostgreSQL", "in hex", "--from postgres", "2030-01-31 12:00:00Z");
     Path packed = dir.resolve("rows.csv.gz");
     try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
       out.write("id,text\n1,a\n".getBytes(UTF_8));
@@ -196,15 +202,14 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
 
   @Test
   void whatADatabaseLeavesInDoubtGetsANotice() throws IOException {
-    assertThat(load(0, "--from mysql", "id\ttext\n1\tNULL\n2\tcut").err())
-        .contains("line 2: took NULL for null", "line 3: the last line has no line end");
+    assertThat(load(0, "--from mysql", "id\ttext\n1\tNULL\n").err())
+        .contains("line 2: took NULL for null");
     assertThat(load(0, "--from mysql", "id\ttext\n1\tNULL\n2\t\\N\n").err())
         .doesNotContain("took NULL", "line end");
     assertThat(notes.get(1L)).extracting(Note::text).isEqualTo("NULL");
     assertThat(load(0, "--from sqlite", "id\ttext\n1\t\n").err())
         .contains("line 2: took an empty cell for null");
-    assertThat(load(0, "--from postgres", "id\ttext\n1\t\"a\"\n").err())
-        .contains("line 2: kept the double quotes");
+    assertThat(load(0, "", "\"id\",\"text\"\n\"1\",\"a\\\\b\"\n").err()).contains("--from mysql");
   }
 
   enum Plan {

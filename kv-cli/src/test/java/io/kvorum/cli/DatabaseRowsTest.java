@@ -2,6 +2,7 @@
 package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.attribute.PosixFilePermissions.fromString;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.function.Function;
@@ -244,6 +246,34 @@ final class DatabaseRowsTest extends OneNodeFixture {
     }
   }
 
+  record Edges(long id, LocalTime last, OffsetTime closes, Map<String, BigDecimal> prices) {}
+
+  @Test
+  void theEndOfADayAndLongNestedNumbersReturnFromPostgres(@TempDir Path dir) throws Exception {
+    Table<Long, Edges> edges = Table.builder("edges", Edges.class, "id", Long.class).open(kv);
+    Map<String, BigDecimal> prices =
+        Map.of("a", new BigDecimal("1e-16383"), "b", new BigDecimal("0e1073741822"));
+    edges.insert(new Edges(1, LocalTime.MAX, LocalTime.MAX.atOffset(ZoneOffset.UTC), prices));
+    Path file = dir.resolve("edges.csv");
+    run(0, "tables export --to postgres edges " + file);
+    edges.remove(1L);
+    try (DatabasePrograms psql = DatabasePrograms.postgres(dir)) {
+      psql.query(
+          "create table edges (id int, last time, closes timetz, prices jsonb);\n"
+              + ("\\copy edges from '" + file + "' (format csv, header)"));
+      Path back = psql.query("\\copy edges to stdout (format csv, header)");
+      run(0, "tables import --from postgres edges " + back);
+    }
+    LocalTime last = LocalTime.MAX.withNano(999_999_000);
+    assertThat(edges.get(1L))
+        .isEqualTo(
+            new Edges(
+                1,
+                last,
+                last.atOffset(ZoneOffset.UTC),
+                Map.of("a", new BigDecimal("1e-16383"), "b", BigDecimal.ZERO)));
+  }
+
   /** Moves a table of PostgreSQL in and out again, with psql's COPY and with that of the server. */
   private void assertReturns(DatabasePrograms psql, String table, Path dir) throws Exception {
     Path in =
@@ -254,6 +284,7 @@ final class DatabaseRowsTest extends OneNodeFixture {
     run(0, "tables import --from postgres " + table + " " + in);
     Path out = dir.resolve(table + ".csv");
     run(0, "tables export --to postgres " + table + " " + out);
+    Files.setPosixFilePermissions(out, fromString("rw-r--r--")); // the server is another user
     for (String copy : List.of("\\copy", "copy")) {
       Path counts =
           psql.query(

@@ -1,155 +1,227 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.records.Table;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.LocalDateTime;
-import java.time.temporal.ChronoUnit;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A person edits exports at random, close to the stored values, and quotes no edited cell. */
+/** A person edits an export, while the service goes on writing. */
 @Tag("slow")
 @Timeout(600)
+@SuppressWarnings("NullAway.Init")
 final class EditedExportsTest extends OneNodeFixture {
 
-  record Item(String id, String note, BigDecimal amount, long count, LocalDateTime seen) {
-    static Item of(String line) {
-      String[] cells = line.replace("\"", "").split(",", -1);
-      return new Item(
-          cells[0],
-          cells[1],
-          new BigDecimal(cells[2]),
-          Long.parseLong(cells[3]),
-          LocalDateTime.parse(cells[4]));
-    }
+  record User(String id, String email, String city, BigDecimal balance) {}
+
+  private Path dir;
+  private Path file;
+  private Table<String, User> users;
+
+  @BeforeEach
+  void fill(@TempDir Path files) {
+    dir = files;
+    kv.deletePrefix("users/".getBytes(UTF_8));
+    users = open("users");
+    users.insertAll(
+        List.of(user("ann", "Olso", 100), user("bob", "Rome", 100), user("cy", "Bern", 100)));
   }
 
-  /** A stored cell, and what the person makes of it. */
-  private record Edit(Object before, Object after) {}
+  private Table<String, User> open(String name) {
+    return Table.builder(name, User.class, "id", String.class)
+        .uniqueIndex("email", "email")
+        .open(kv);
+  }
 
-  private static final int ROWS = 60;
-  private static final long SEED =
-      "random".equals(System.getProperty("kvorum.seed"))
-          ? new Random().nextLong()
-          : Long.getLong("kvorum.seed", 1);
+  private static User user(String id, String city, long balance) {
+    return new User(id, id + "@", city, BigDecimal.valueOf(balance * 100, 2));
+  }
 
-  private final Random random = new Random(SEED);
+  private void export(String format) {
+    file = dir.resolve("users." + format);
+    run(0, "tables export users " + file);
+  }
+
+  private void edit(UnaryOperator<String> change) throws IOException {
+    Files.writeString(file, change.apply(Files.readString(file)));
+  }
+
+  private Run load(int code, String options) {
+    return run(code, ("tables import users " + file + " " + options).strip());
+  }
+
+  private static List<User> rows(Table<String, User> table) {
+    return table.entries().map(KvEntry::getValue).stream().toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"csv", "tsv", "jsonl", "saved.csv"})
+  void onlyTheEditedRowIsWritten(String format) throws IOException {
+    export(format);
+    User dee = new User("dee", "cy@", "Pisa", BigDecimal.ONE);
+    users.put(user("bob", "Rome", 20));
+    users.remove("cy");
+    users.put(dee);
+    edit(text -> text.replace("Olso", "Oslo"));
+    if (format.startsWith("saved")) {
+      edit(text -> text.replace("\"", "").replace("100.00", "100").replace(',', ';'));
+    }
+    assertThat(load(0, "--json").out()).contains("\"changed\":1", "\"left_out\":2");
+    assertThat(load(0, "").err()).contains("0 changed and 1 unchanged rows; 2 left out");
+    assertThat(rows(users)).containsExactly(user("ann", "Oslo", 100), user("bob", "Rome", 20), dee);
+  }
 
   @Test
-  void eachEditArrives(@TempDir Path dir) throws IOException {
-    System.out.println("EditedExportsTest: -Dkvorum.seed=" + SEED);
-    for (int round = 0; round < 10 * Integer.getInteger("kvorum.effort", 1); round++) {
-      editAnExport("items" + round, dir.resolve(round + ".csv"));
-    }
+  void aRowThatBothHaveChangedNeedsAnOption() throws IOException {
+    export("csv");
+    users.putAll(List.of(user("ann", "Olso", 5), user("bob", "Rome", 20)));
+    users.remove("cy");
+    List<User> before = rows(users);
+    edit(text -> text.replace("Olso", "Oslo").replace("Bern", "Basel"));
+    assertThat(load(2, "").err())
+        .contains(
+            "line 2: the row", "changed in", "line 4: the row", "deleted from", "--overwrite");
+    assertThat(rows(users)).isEqualTo(before);
+    load(0, "--overwrite");
+    assertThat(rows(users))
+        .containsExactly(
+            user("ann", "Oslo", 100), user("bob", "Rome", 20), user("cy", "Basel", 100));
   }
 
-  private void editAnExport(String name, Path file) throws IOException {
-    Map<String, List<Edit>> edits = new TreeMap<>();
-    while (edits.size() < ROWS) {
-      Edit key = key();
-      edits.put(key.before().toString(), List.of(key, note(), amount(), count(), time()));
-    }
-    Table<String, Item> table = Table.builder(name, Item.class, "id", String.class).open(kv);
-    table.putAll(
-        edits.values().stream().map(row -> Item.of(line(row.stream().map(Edit::before)))).toList());
-    run(0, "tables export " + name + " " + file);
+  @Test
+  void aWriteAfterTheCheckIsNotOverwritten() throws IOException {
+    export("csv");
+    edit(text -> text.replace("Olso", "Oslo"));
+    StringWriter err =
+        new StringWriter() {
+          @Override
+          public void write(String text, int offset, int length) {
+            if (text.contains("kv undo")) { // announced between the check and the first write
+              users.put(user("ann", "Olso", 5));
+            }
+            super.write(text, offset, length);
+          }
+        };
+    int code =
+        Kv.commandLine()
+            .setErr(new PrintWriter(err))
+            .execute("tables", "import", "users", file.toString(), "--at", address);
+    assertThat(err.toString()).contains("line 2: the stored row has changed during the import");
+    assertThat(code).isEqualTo(1);
+    assertThat(users.get("ann")).isEqualTo(user("ann", "Olso", 5));
+  }
 
-    boolean keepsQuotes = random.nextBoolean();
-    List<String> export =
-        Files.readAllLines(file).stream()
-            .map(line -> keepsQuotes ? line : line.replace("\"", ""))
-            .toList();
-    Map<String, String> lines = new TreeMap<>();
-    for (String line : export.subList(1, export.size())) {
-      String id = Item.of(line).id();
-      List<Edit> row = edits.getOrDefault(id, List.of());
-      String[] cells = line.split(",", -1);
-      int column = random.nextInt(cells.length);
-      cells[column] = row.get(column).after().toString();
-      if (column == 0) { // a copy of the row under a new key
-        lines.putIfAbsent(cells[0], String.join(",", cells));
+  @Test
+  void aRestoreNeedsAnEmptyTableAnotherTableOrAnOption() {
+    export("xlsx");
+    List<User> exported = rows(users);
+    users.remove("cy");
+    assertThat(load(2, "").err()).contains("without edits", "--ignore-base");
+    load(0, "--ignore-base");
+    assertThat(rows(users)).isEqualTo(exported);
+    users.entries().removeAll();
+    load(0, "");
+    assertThat(rows(users)).isEqualTo(exported);
+    Table<String, User> other = open("other");
+    other.put(user("bob", "Pisa", 1));
+    run(0, "tables import other " + file);
+    assertThat(rows(other)).isEqualTo(exported);
+  }
+
+  @Test
+  void rowsMayBeCopiedOrTypedButABaseNotDamaged() throws IOException {
+    export("csv");
+    edit(
+        text ->
+            text + text.lines().toList().get(2).replace("bob", "dee") + "\neve,eve@,Pisa,1.00\n");
+    load(0, "");
+    assertThat(rows(users)).endsWith(user("dee", "Rome", 100), user("eve", "Pisa", 1));
+    edit(text -> text.replaceFirst("\"b\\p{XDigit}{40}", "\"b1"));
+    assertThat(load(2, "").err()).contains("line 2: field kv:base");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"csv", "tsv", "jsonl", "xlsx"})
+  void expiriesTravelWithRowsAndTheirIndexEntries(String format) {
+    users.expireAfter("ann", Duration.ofHours(1));
+    users.expireAfter("cy", Duration.ofDays(365 * 1_000));
+    Instant expiry = users.expiryOf("ann").orElseThrow();
+    export(format);
+    Table<String, User> copy = open("copy" + format);
+    run(0, "tables import copy" + format + " " + file);
+    assertThat(copy.expiryOf("ann")).contains(expiry);
+    assertThat(copy.expiryOf("bob")).isEmpty();
+    assertThat(copy.expiryOf("cy")).isPresent();
+    List<Long> ofEntries = new ArrayList<>();
+    try (MvccCursor cursor =
+        kv.openCursor(
+            KeyRange.prefix(("copy" + format + "/index/").getBytes(UTF_8)),
+            ReadOptions.linearizable())) {
+      while (cursor.next()) {
+        ofEntries.add(LogTime.millisOf(cursor.expireAt()));
       }
-      lines.put(id, column == 0 ? line : String.join(",", cells));
     }
-    Files.writeString(file, export.get(0) + "\n" + String.join("\n", lines.values()));
-
-    run(0, "tables import " + name + " " + file);
-    assertThat(table.entries().map(KvEntry::getValue).stream())
-        .containsExactlyInAnyOrderElementsOf(lines.values().stream().map(Item::of).toList());
+    assertThat(ofEntries).startsWith(expiry.toEpochMilli(), 0L);
   }
 
-  private static String line(Stream<Object> cells) {
-    return cells.map(String::valueOf).collect(Collectors.joining(","));
+  @Test
+  void onlyAnEditedExpiryReplacesTheStoredOne() throws IOException {
+    users.expireAfter("ann", Duration.ofHours(1));
+    users.expireAfter("bob", Duration.ofHours(2));
+    String ofBob = users.expiryOf("bob").orElseThrow().toString();
+    export("csv");
+    users.expireAfter("ann", Duration.ofHours(5));
+    Instant renewed = users.expiryOf("ann").orElseThrow();
+    edit(
+        text ->
+            text.replace("Olso", "Oslo").replace(ofBob, "")
+                + "dee,dee@,Pisa,1,2020-01-01T00:00:00Z,\n");
+    assertThat(load(0, "").err())
+        .contains("2 changed", "line 5: left out, because the row has expired");
+    assertThat(users.expiryOf("ann")).contains(renewed);
+    assertThat(users.expiryOf("bob")).isEmpty();
+    assertThat(users.get("dee")).isNull();
+    users.expireAfter("bob", Duration.ofHours(9));
+    assertThat(load(2, "").err()).contains("line 3", "--overwrite");
   }
 
-  private Edit key() {
-    int n = random.nextInt(1, 10);
-    return oneOf(
-        note(),
-        new Edit("00" + n, n),
-        new Edit(n + ".10", n + ".1"),
-        new Edit(n + "/5", n + "/5/27"),
-        new Edit("179000000000001234" + n, "1790000000000010000"));
-  }
-
-  private Edit note() {
-    int year = random.nextInt(1990, 2040);
-    int n = random.nextInt(1, 10);
-    int m = random.nextInt(10, 13);
-    return oneOf(
-        new Edit(year + "-" + m, year + "-" + m + "-0" + n),
-        new Edit(year + "-0" + n + "-" + m, year + "-" + m + "-0" + n),
-        new Edit(n + "/" + m + "/" + year, m + "/" + n + "/" + year),
-        new Edit(n + "." + m + "." + year, year + "-" + m + "-0" + n),
-        new Edit(n + "." + m, n + "." + m + ".1"),
-        new Edit(n + "-" + m, m + " pcs"),
-        new Edit(n, "00" + n),
-        new Edit("00" + n, m),
-        new Edit(n + "%", m + "%"),
-        new Edit(m + ":30", m + ":30:0" + n));
-  }
-
-  private Edit amount() {
-    BigDecimal old = BigDecimal.valueOf(random.nextInt(1, 2_000), 3);
-    return oneOf(
-        new Edit(old, old.movePointRight(random.nextInt(1, 5))),
-        new Edit(old, old.negate()),
-        new Edit(old, old + "0"),
-        new Edit(old, old.add(old.ulp())),
-        new Edit(old, random.nextInt(2, 10) + ".50E+00"));
-  }
-
-  private Edit count() {
-    long old = random.nextLong(1L << random.nextInt(1, 49));
-    return oneOf(new Edit(old, old + 1), new Edit(old, old / 1000 * 1000), new Edit(old, old * 10));
-  }
-
-  private Edit time() {
-    LocalDateTime midnight = LocalDateTime.of(2030, 1, 1, 0, 0).plusDays(random.nextInt(999));
-    LocalDateTime old = midnight.minusNanos((long) Math.pow(10, random.nextInt(10)));
-    return oneOf(
-        new Edit(old, midnight),
-        new Edit(old, midnight + ":00"),
-        new Edit(old, old.truncatedTo(ChronoUnit.SECONDS)),
-        new Edit(old, old.plusDays(1)));
-  }
-
-  private Edit oneOf(Edit... edits) {
-    return edits[random.nextInt(edits.length)];
+  @Test
+  void anExportForPostgresAsksWhatBecomesOfExpiries() throws IOException {
+    users.expireAfter("bob", Duration.ofHours(1));
+    file = dir.resolve("users.csv");
+    String export = "tables export --to postgres users ";
+    assertThat(run(2, export + file).err()).contains("bob", "--without-expiries");
+    assertThat(dir).isEmptyDirectory();
+    run(0, export + dir.resolve("plain.csv") + " --without-expiries");
+    assertThat(Files.readString(dir.resolve("plain.csv"))).startsWith("id,email,city,balance\n");
+    run(0, export + file + " --with-expiries");
+    Optional<Instant> expiry = users.expiryOf("bob");
+    users.entries().removeAll();
+    load(0, "--from postgres");
+    assertThat(users.expiryOf("bob")).isEqualTo(expiry);
   }
 }

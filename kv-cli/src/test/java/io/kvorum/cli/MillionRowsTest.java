@@ -65,7 +65,7 @@ class MillionRowsTest {
       Commands kv = new Commands(dir, requireNonNull(node.members().get("n1")).address(), rows);
       assertThat(kv.run("import", "input.csv")).contains(rows + " new");
       kv.run("check");
-      kv.run("export", "rows.csv");
+      kv.run("export", "rows.csv", "--without-base", "--without-expiries");
       assertThat(Files.mismatch(input, dir.resolve("rows.csv"))).isEqualTo(-1);
       for (String file : List.of("rows.jsonl", "rows.xlsx")) {
         kv.run("export", file);
@@ -77,7 +77,8 @@ class MillionRowsTest {
   private record Commands(Path dir, String address, int rows) {
     String run(String command, String... files) throws IOException, InterruptedException {
       List<String> words = new ArrayList<>(List.of("tables", command, "--at", address, "orders"));
-      Stream.of(files).forEach(file -> words.add(dir.resolve(file).toString()));
+      Stream.of(files)
+          .forEach(file -> words.add(file.startsWith("--") ? file : dir.resolve(file).toString()));
       long begin = System.nanoTime();
       Duration nodeBefore = processorTime(ProcessHandle.current()).orElse(Duration.ZERO);
       Duration used = Duration.ZERO;

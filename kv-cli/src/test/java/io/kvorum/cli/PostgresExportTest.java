@@ -171,6 +171,8 @@ final class PostgresExportTest extends OneNodeFixture {
 
   record Amount(long id, BigDecimal value) {}
 
+  record Prices(long id, Map<String, BigDecimal> value) {}
+
   static Stream<Arguments> aValueThatCopyRefusesFailsTheExport() {
     return Stream.of(
         Arguments.of(new Text(7, "a\0"), "zero character"),
@@ -186,6 +188,7 @@ final class PostgresExportTest extends OneNodeFixture {
         Arguments.of(new Closing(7, OffsetTime.parse("12:00+16:00")), "type timetz"),
         Arguments.of(new Pause(7, Duration.ofSeconds(Long.MIN_VALUE)), "type interval"),
         Arguments.of(new Term(7, Period.ofYears(200_000_000)), "type interval"),
+        Arguments.of(new Prices(7, Map.of("a", new BigDecimal("1e131072"))), "type numeric"),
         Arguments.of(new Amount(7, new BigDecimal("1e131072")), "type numeric"),
         Arguments.of(new Amount(7, new BigDecimal("1e-16384")), "type numeric"));
   }

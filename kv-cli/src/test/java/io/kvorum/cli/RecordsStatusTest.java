@@ -174,7 +174,17 @@ class RecordsStatusTest {
       Path rows = Files.writeString(dir.resolve("in.csv"), "\"id\"\n\"a\"\n\"c\"\n");
       assertThat(Run.of("tables", "import", "t", rows.toString(), "--at", address).err())
           .contains("2 new");
-      assertThat(Run.of("tables", "export", "t", dir + "/out.csv", "--at", address).err())
+      assertThat(
+              Run.of(
+                      "tables",
+                      "export",
+                      "--without-base",
+                      "--without-expiries",
+                      "t",
+                      dir + "/out.csv",
+                      "--at",
+                      address)
+                  .err())
           .contains("2 rows");
       assertThat(dir.resolve("out.csv")).hasSameBinaryContentAs(rows);
       assertThat(status().out()).contains("tables_and_queues: 1 examined");

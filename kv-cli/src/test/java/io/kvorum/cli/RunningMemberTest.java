@@ -62,7 +62,7 @@ final class RunningMemberTest {
   }
 
   @Test
-  void expiriesTravelOnRequestAndLocksNever() throws IOException {
+  void expiriesTravelAndLocksNever() throws IOException {
     Commit put = node.kv().put(bytes("brief"), bytes("1"), HOUR);
     long end = LogTime.millisOf(put.timestamp()) + HOUR.toMillis();
     put(bytes("lasting"), "2");
@@ -70,12 +70,12 @@ final class RunningMemberTest {
         HeldLock unused = lease.lock("billing", HOUR)) {
       await().until(() -> node.featureLevel() >= 3);
       lease.register(node.kv().map("services/", Codec.utf8(), Codec.utf8()), "a", "up");
-      assertThat(kv("export", file("plain.jsonl")).err())
+      assertThat(kv("export", "--without-expiries", file("plain.jsonl")).err())
           .contains("1 entries were left out, because keys below kvorum.lock/ are locks")
           .contains("1 entries were left out, because they are announced")
-          .contains("1 entries expire, but will not", "exported 2 entries");
+          .contains("exported 2 entries");
       for (String name : List.of("all.jsonl", "all.tsv")) {
-        assertThat(kv("export", "--with-expiries", file(name)).err()).doesNotContain("expire");
+        assertThat(kv("export", file(name)).err()).doesNotContain("expire");
       }
     }
     assertThat(Files.readString(folder.resolve("plain.jsonl")))
@@ -124,7 +124,7 @@ final class RunningMemberTest {
   void base64IsGuardedInASpreadsheet() throws IOException {
     assertThat(kv("put", "--values=base64", "k", "+w==").code()).isZero();
     assertThat(kv("export", "--values=base64", file("all.csv")).code()).isZero();
-    assertThat(Files.readAllLines(folder.resolve("all.csv"))).endsWith("\"k\",\"'+w==\"");
+    assertThat(Files.readAllLines(folder.resolve("all.csv"))).endsWith("\"k\",\"'+w==\",\"\"");
     assertThat(kv("delete", "k").code()).isZero();
     assertThat(kv("import", file("all.csv")).err().strip()).isEqualTo("kv: imported 1 entries");
     assertThat(node.kv().get(bytes("k"))).containsExactly(0xfb);

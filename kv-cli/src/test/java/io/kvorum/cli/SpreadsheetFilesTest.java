@@ -3,6 +3,7 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.kvorum.api.KvEntry;
 import io.kvorum.records.Table;
@@ -65,9 +66,8 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
   }
 
   @Test
-  void theFilesStemFromTodaysExportWhichWarns() {
-    assertThat(run(0, "tables export samples " + dir.resolve("a.csv")).err())
-        .contains("note", "amount", "rate", "count", "seen", "opens");
+  void theFilesStemFromTodaysExport() {
+    run(0, "tables export --without-base --without-expiries samples " + dir.resolve("a.csv"));
     assertThat(dir.resolve("a.csv")).hasSameBinaryContentAs(FILES.resolve("export.csv"));
   }
 
@@ -75,12 +75,27 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
   @ParameterizedTest
   @ValueSource(strings = {"de", "de-commas", "de-special", "en", "en-special", "en-ansi"})
   void noLineChangesOrAddsARow(String saved) throws IOException {
-    List<String> lines = new ArrayList<>(Files.readAllLines(FILES.resolve(saved + ".csv")));
+    importWhatIsAccepted(withBases(saved));
+    assertThat(rows()).isEqualTo(exported);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"de", "de-commas", "de-special", "en", "en-special", "en-ansi"})
+  void noConvertedTextIsLoadedIntoAnEmptyTable(String saved) throws IOException {
+    List<String> lines = withBases(saved);
+    table.entries().removeAll();
+    importWhatIsAccepted(lines);
+    assertThat(rows())
+        .extracting(Sample::id, Sample::note)
+        .isSubsetOf(exported.stream().map(row -> tuple(row.id(), row.note())).toList());
+  }
+
+  private void importWhatIsAccepted(List<String> lines) throws IOException {
     Run run = load("samples", String.join("\n", lines));
     assertThat(run.code()).isEqualTo(2);
     while (run.code() != 0) {
       List<Integer> refused =
-          Pattern.compile("line (\\d+): field ")
+          Pattern.compile("line (\\d+): ")
               .matcher(run.err())
               .results()
               .map(error -> Integer.valueOf(error.group(1)))
@@ -90,7 +105,25 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       run = load("samples", String.join("\n", lines));
     }
     assertThat(lines).filteredOn(line -> !line.isEmpty()).hasSizeGreaterThan(exported.size() / 4);
-    assertThat(rows()).isEqualTo(exported);
+  }
+
+  /* A spreadsheet keeps the cells of the bases, and drops their quotes. */
+  private List<String> withBases(String saved) throws IOException {
+    List<String> lines = new ArrayList<>(Files.readAllLines(FILES.resolve(saved + ".csv")));
+    run(0, "tables export --without-expiries samples " + dir.resolve("a.csv"));
+    List<String> export = Files.readAllLines(dir.resolve("a.csv"));
+    String separator = lines.get(0).contains(";") ? ";" : ",";
+    for (int i = 0; i < lines.size(); i++) {
+      lines.set(i, lines.get(i) + separator + export.get(i).replaceAll(".*,|\"", ""));
+    }
+    return lines;
+  }
+
+  @Test
+  void aRoundedValueIsNoEditOnlyInTheFileOfASpreadsheet() throws IOException {
+    String file = "id,rate,seen\nrate-h,0.3,\nseen-b,,2026-03-29T12:30:15.123\n";
+    assertThat(load("samples", file).err()).contains("--from spreadsheet", "has 2 errors");
+    assertThat(load("samples --from spreadsheet", file).err()).contains("2 unchanged");
   }
 
   @Test
@@ -108,43 +141,31 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       delimiter = '|',
       textBlock =
           """
-      note   | 7          | 007
-      note   | 1.5        | 1.50
-      note   | 2030-01-02 | 2030-02-01
-      note   | 2030-01-02 | 1930-01-02
-      note   | 1.2.10     | 1.10.2
-      note   | 2027-03    | 2027-03-15
-      note   | 2027-03    | 2027-03-01
-      note   | 01/02/2030 | 02/01/2030
-      note   | 01/02/2030 | 2030-01-02
-      note   | 2030-01-02 | 01.02.2030
+      note   | 007        | "7"
+      note   | 007        | seven
+      note   | high       | 7
+      note   | INV-10     | INV-11
+      note   | Room 12    | Room 13
       note   | 1-2        | 2 pcs
       note   | 1/2        | 1 cup
-      note   | 2.10       | Rev 10
-      note   | 1-2        | 2-way
-      note   | 2027-03    | 03/15/27
-      amount | 1234567.89 | 1.24E+06
-      note   | $5.00      | $5
       note   | high       | 4.50E+00
       note   | high       | "1,2E+15"
-      amount | 3          | 4.50E+00
-      amount | 4.5        | 4.50E+00
-      opens  | 23:59:59.999 | 00:00
-      seen   | 2030-01-02T23:59:59.999    | 2030-01-03T00:00:00.000
-      seen   | 2030-01-02T23:59:59.999999 | 2030-01-03T00:00:00
-      note   | 10%        | 11%
-      note   | 12:30      | 12:31
-      note   | TRUE       | true
       note   | why        | why?
+      amount | 1234567.89 | 1.24E+06
+      amount | 3          | 4.50E+00
       amount | 1.085      | 1.09
-      amount | 1.25       | 1.250
+      amount | 1.25       | 1.2500
+      amount | 1.25       | 1250
       amount | 1.085      | "1085"
       rate   | 1.0E-12    | 0
       count  | 1234567891 | 1234567890
-      seen   | 2030-01-02T10:00:15.123456 | 2030-01-02T10:00:15
+      opens  | 23:59:59.999 | 00:00
+      seen   | 2030-01-02T23:59:59.999    | 2030-01-03T00:00:00.000
+      seen   | 2030-01-02T23:59:59.999999 | 2030-01-03T00:00:00
       """)
   void anEditIsStored(String field, String before, String after) throws IOException {
-    assertThat(load("samples", "id," + field + "\nnew,\"" + before + "\"").code()).isZero();
+    assertThat(load("samples --decimal point", "id," + field + "\nnew,\"" + before + "\"").code())
+        .isZero();
     assertThat(load("samples --json", "id," + field + "\nnew," + after).out())
         .contains("\"changed\":1");
   }
@@ -173,76 +194,21 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       amount | 1.250             | 1250
       amount | 1234567890123456  | 1.23457E+15
       rate   | 0.001             | 1
+      rate   | 0.123456789012    | 0.123456789
+      note   | 10%               | 11%
+      note   | 5 pm              | 05:00:00 PM
+      note   | SEPT2             | 2-Sep
+      note   | true              | TRUE
+      seen   | 2030-01-02T10:00:15 | 2030-01-02 10:00
       """)
   void aConversionIsRefusedUntilTheNamedStepConfirmsIt(String field, String before, String after)
       throws IOException {
     String start = "id," + field + "\nnew,";
-    load("samples", start + '"' + before + '"');
+    load("samples --decimal point", start + '"' + before + '"');
     Run refused = load("samples", start + after);
     assertThat(refused.code()).isEqualTo(2);
     assertThat(refused.err()).contains("line 2: field " + field, "double quotes");
     assertThat(load("samples --json", start + '"' + after + '"').out()).contains("\"changed\":1");
-  }
-
-  @Test
-  void theRestOfAColumnShowsThatALostPointIsAnEdit() throws IOException {
-    String edit = "id,amount\namount-a,1250\n";
-    assertThat(load("samples", edit + "amount-b,12.50\namount-d,0").code()).isEqualTo(2);
-    assertThat(load("samples", edit + "amount-c,-1.085\namount-f,123456789").code()).isEqualTo(2);
-    for (String witness : List.of("amount-b,12.5", "amount-c,-1.085", "amount-c,\"-1.085\"")) {
-      assertThat(load("samples", edit + witness).err()).contains("line 2: took field amount");
-      assertThat(table.get("amount-a")).extracting(Sample::amount).hasToString("1250");
-      table.putAll(exported);
-    }
-  }
-
-  @Test
-  void aGuardedCellShowsNothingOfItsColumn() throws IOException {
-    load("samples", "id,note\na,1.250\nb,-1.085");
-    assertThat(load("samples", "id;note\na;1250\nb;'-1.085").code()).isEqualTo(2);
-    assertThat(table.get("a")).extracting(Sample::note).isEqualTo("1.250");
-    assertThat(load("samples", "id;note\na;1250\nb;-1.085").code()).isZero();
-  }
-
-  record Person(long id, @Nullable String name, @Nullable String phone, int age) {}
-
-  @Test
-  void replacedTextsAreReportedOnceForEachColumn() throws IOException {
-    var people = Table.builder("people", Person.class, "id", Long.class).open(kv);
-    String header = "id;name;phone;age\n";
-    assertThat(load("people", header + "1;Ann;12 345;1\n2;Bo;16:9;1\n3;;5 pm;1").err())
-        .doesNotContain("stored text");
-    String saved = header + "1;Ann;12345;2\n2;;04:09:00 PM;2\n3;Cy;5 pm;2\n4;Di;1;2";
-    assertThat(load("people --dry-run", saved).err().lines())
-        .filteredOn(line -> line.contains("stored text"))
-        .satisfiesExactly(
-            line ->
-                assertThat(line)
-                    .contains("line 2:", "12 345", "12345", "2 stored texts of field phone"),
-            line ->
-                assertThat(line).contains("line 3:", "Bo", "null", "1 stored text of field name"));
-    Run run = load("people", saved);
-    assertThat(run.code()).isZero();
-    assertThat(run.out() + run.err())
-        .contains("line 2:", "2 stored texts of field phone", "1 stored text of field name")
-        .doesNotContain("\"12 345\"", "\"12345\"", "\"Bo\"", "becomes");
-    assertThat(people.get(1L)).isEqualTo(new Person(1, "Ann", "12345", 2));
-    assertThat(load("people", saved).err()).doesNotContain("stored text");
-  }
-
-  @Test
-  void theTenthIdOfASeriesIsAddedUnlessItResemblesAnEarlierRow() throws IOException {
-    var people = Table.builder("series", Person.class, "id", Long.class).open(kv);
-    long base = 2026010200000000L;
-    for (int n = 2; n <= 9; n++) {
-      people.insert(new Person(base + n, "name " + n, null, n));
-    }
-    String tenth = "id,name,phone,age\n" + (base + 10);
-    assertThat(load("series", tenth + ",Ann,,40").code()).isEqualTo(2);
-    people.insert(new Person(base + 1, "name 1", null, 1));
-    assertThat(load("series", tenth + ",name 7,,40").err()).contains(base + 7 + "", "has an error");
-    assertThat(load("series", tenth + ",Ann,,40").code()).isZero();
-    assertThat(people.get(base + 10)).isEqualTo(new Person(base + 10, "Ann", null, 40));
   }
 
   @Test
@@ -256,14 +222,21 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
     assertThat(load("samples", export + "7,,,,,,\n2.5,,,,,,").err())
         .contains("imported: 2 new")
         .doesNotContain("spreadsheet");
-    assertThat(load("samples", "id,note\n1085,a\nplain,b\n\"3750\",").err())
-        .contains("line 2: took the key as new", "imported: 2 new");
+    assertThat(load("samples", "id,note\n1086,a\nplain,b\n\"3750\",").err())
+        .contains("imported: 2 new");
   }
 
   record Revenue(String period, long cents) {}
 
   @ParameterizedTest
-  @CsvSource({"2026-01, 2026-01-15", "2026-02, 2026-02-01", "1.10, 1.1", "2.10, INV-10"})
+  @CsvSource({
+    "2026-01, 2026-01-15",
+    "2026-02, 2026-02-01",
+    "1.1, 1.10",
+    "2.10, INV-10",
+    "7, 70",
+    "2026-03-04, 2026-04-03"
+  })
   void aScriptAddsAKeyBesideASimilarOne(String stored, String added) throws IOException {
     String name = "revenue" + stored;
     var revenue = Table.builder(name, Revenue.class, "period", String.class).open(kv);
@@ -285,13 +258,8 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "euros, 5 €, 5.00 €",
-    "letters, März, Marz;Märze",
-    "versions, 1.10;2.10;3.10, 1.1;2.1"
-  })
-  void keysThatAreNeitherGarbledNorAnExportAreAdded(String name, String stored, String added)
-      throws IOException {
+  @CsvSource({"euros, 5 €, 5.00 €", "letters, März, Marz;Märze"})
+  void keysThatAreNotGarbledAreAdded(String name, String stored, String added) throws IOException {
     var revenue = Table.builder(name, Revenue.class, "period", String.class).open(kv);
     List.of(stored.split(";")).forEach(key -> revenue.insert(new Revenue(key, 1)));
 
@@ -323,7 +291,7 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
         List.of(
             "500000000000000000,new",
             "352776136104523000,open\n352776136104522888,open",
-            "1790000000000010000,open\n1790000000000010001,open")) {
+            "\"1790000000000010000\",open\n1790000000000010001,open")) {
       assertThat(load("tickets", "id,state\n" + sound).code()).as(sound).isZero();
     }
     assertThat(tickets.entries().count()).isEqualTo(7);

@@ -18,20 +18,22 @@
  *
  * <p>A spreadsheet takes a cell that begins with {@code = + - @}, a tab or a carriage return for a
  * formula. Cells like that get an apostrophe before them, and so do those that begin with an
- * apostrophe before such a character. An import takes it away, except from a cell that also ends
- * with an apostrophe and is not quoted as in an export.
+ * apostrophe before such a character. An import takes it away; see {@link
+ * io.kvorum.cli.transfer.format.CsvCells}.
  *
  * <p>A workbook (Office Open XML, {@code .xlsx}) has the rows of CSV in one sheet, without those
  * apostrophes. An export gives all cells the format Text. An import knows a workbook by its first
  * bytes. It takes text, and as a key or value of text also whole numbers of up to 15 digits in the
- * format General or Text. It refuses other numbers, dates, booleans, formulas and merged cells.
+ * format General, 0 or Text. Of a formula it takes the stored result. It refuses other numbers,
+ * dates, booleans and merged cells.
  *
  * <p>{@code kv tables export} and {@code import} use the same formats for rows, with one column for
- * each field. An empty cell is null. A record, list or map is JSON, and a string is a {@link
- * io.kvorum.cli.transfer.rows.TextCell}. An import reads the file once into an {@link
- * io.kvorum.cli.transfer.rows.ImportPlan}, and writes that only if it has no errors. With {@code
- * --from}, cells follow the rules of a database instead: see {@link
- * io.kvorum.cli.transfer.rows.DatabaseCells}. {@code --to postgres} is the inverse: see {@link
+ * each field. The columns {@code kv:expire_at} and {@code kv:base} follow; see {@link
+ * io.kvorum.cli.transfer.rows.RowBase}. An empty cell is null. A record, list or map is JSON, and a
+ * string is a {@link io.kvorum.cli.transfer.rows.TextCell}. An import reads the file once into an
+ * {@link io.kvorum.cli.transfer.rows.ImportPlan}, and writes that only if it has no errors. With
+ * {@code --from}, cells follow the rules of a database instead: see {@link
+ * io.kvorum.cli.transfer.format.DatabaseCells}. {@code --to postgres} is the inverse: see {@link
  * io.kvorum.cli.transfer.rows.PostgresOutput}.
  */
 @NullMarked

@@ -13,6 +13,7 @@ import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.format.CsvFile;
 import io.kvorum.cli.transfer.format.EntryOutput;
+import io.kvorum.cli.transfer.format.ExpiryOptions;
 import io.kvorum.cli.transfer.format.FileFormat;
 import io.kvorum.cli.transfer.format.JsonLines;
 import io.kvorum.cli.transfer.format.Target;
@@ -46,6 +47,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Mixin private RangeOptions range = new RangeOptions();
   @Mixin private Forms forms = new Forms();
   @Mixin private MomentOptions moment = new MomentOptions();
+  @Mixin private ExpiryOptions expiries = new ExpiryOptions();
 
   @Option(
       names = "--format",
@@ -57,9 +59,6 @@ public final class ExportCommand implements Callable<Integer> {
       names = "--without-large",
       description = "leave out large values, which are not held in memory as a whole")
   private boolean withoutLarge;
-
-  @Option(names = "--with-expiries", description = "also write when entries expire, as expire_at")
-  private boolean withExpiries;
 
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
@@ -74,10 +73,11 @@ public final class ExportCommand implements Callable<Integer> {
     Terminal terminal = Terminal.of(spec);
     KeyRange keys = range.range(forms);
     Target target = new Target(file, json);
+    FileFormat layout = FileFormat.of(file, format);
     Unloading done;
     try (KeySpace from = open(keys)) {
       from.omissions(keys).forEach(terminal::say);
-      done = target.write(out -> write(from, keys, out));
+      done = target.write(layout, out -> write(from, keys, output(layout, out)));
     }
     done.warnings().forEach(terminal::say);
     if (json) {
@@ -108,18 +108,19 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  private Unloading write(KeySpace from, KeyRange keys, OutputStream out) throws IOException {
+  private Unloading write(KeySpace from, KeyRange keys, EntryOutput entries) throws IOException {
     try (Progress progress = new Progress("exporting", "entries", -1)) {
-      EntryOutput entries = output(out);
-      Unloading done = new Unloading(entries, withoutLarge, withExpiries, progress);
+
+      Unloading done = new Unloading(entries, withoutLarge, expiries.areWritten(), progress);
       from.forEach(keys, false, done);
       entries.finish();
       return done;
     }
   }
 
-  private EntryOutput output(OutputStream out) throws IOException {
-    return switch (FileFormat.of(file, format, Terminal.of(spec))) {
+  private EntryOutput output(FileFormat layout, OutputStream out) throws IOException {
+    boolean withExpiries = expiries.areWritten();
+    return switch (layout) {
       case JSON -> new JsonLines.Output(Target.text(out), forms.keys(), forms.values());
       case CSV ->
           new CsvFile.Output(Target.text(out), ',', forms.keys(), forms.values(), withExpiries);

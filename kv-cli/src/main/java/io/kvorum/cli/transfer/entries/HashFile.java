@@ -4,18 +4,18 @@ package io.kvorum.cli.transfer.entries;
 import io.kvorum.api.internal.codec.Hashes;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.transfer.format.Source;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
 import java.nio.channels.FileChannel;
 import java.security.MessageDigest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A map from byte arrays to numbers in a mapped temporary file, so that the heap does not limit the
  * size of an import. A key is represented by 127 bits of its SHA-256. One thread.
  */
-public final class HashFile implements Closeable {
+public final class HashFile implements AutoCloseable {
 
   public static final long ABSENT = -1;
 
@@ -28,11 +28,9 @@ public final class HashFile implements Closeable {
   private static final int MAX_SLOTS = 1 << 26;
 
   private final MessageDigest digest = Hashes.sha256();
-  private final FileChannel file = Source.temporaryFile();
+  private @Nullable FileChannel file; // a small map needs none
   private LongBuffer slots = LongBuffer.allocate(FIRST_SLOTS * SLOT_LONGS); // linear probing
   private int count;
-
-  public HashFile() throws IOException {}
 
   public long get(byte[] key) {
     ByteBuffer hash = ByteBuffer.wrap(digest.digest(key));
@@ -41,7 +39,7 @@ public final class HashFile implements Closeable {
   }
 
   /** Returns the value that the key had before. */
-  public long putIfAbsent(byte[] key, long value) throws IOException {
+  public long putIfAbsent(byte[] key, long value) {
     ByteBuffer hash = ByteBuffer.wrap(digest.digest(key));
     long high = hash.getLong() | 1;
     long low = hash.getLong();
@@ -51,7 +49,11 @@ public final class HashFile implements Closeable {
     }
     slots.put(at, high).put(at + 1, low).put(at + 2, value);
     if (++count > capacity() / 4 * 3) {
-      grow();
+      try {
+        grow();
+      } catch (IOException e) {
+        throw Source.noTemporaryFile(e);
+      }
     }
     return ABSENT;
   }
@@ -75,6 +77,7 @@ public final class HashFile implements Closeable {
           "the file is too large to check for duplicates: it has more than 50 million keys or"
               + " unique values; import it in parts");
     }
+    file = file == null ? Source.temporaryFile() : file;
     LongBuffer old = slots;
     long start = file.size();
     long bytes = 2L * old.capacity() * Long.BYTES;
@@ -92,7 +95,13 @@ public final class HashFile implements Closeable {
   }
 
   @Override
-  public void close() throws IOException {
-    file.close();
+  public void close() {
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      throw Source.noTemporaryFile(e);
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.cli.transfer.entries;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
@@ -14,13 +15,16 @@ import io.kvorum.cli.data.WayBack;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.JsonObject;
+import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
 import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.records.internal.Fingerprints;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +47,8 @@ import picocli.CommandLine.Spec;
           + " key_base64, value_hex or value_base64 holds bytes, and expire_at a time like"
           + " 2030-01-31T12:00:00Z. It also reads the output of etcdctl get -w json, and one"
           + " object like {\"k\":\"v\"}.",
-      "All input is checked before the first entry is written. What is trimmed, merged or left out"
-          + " is reported. For rows of a table, use kv tables import.",
+      "All input is checked before the first entry is written. What is left out is"
+          + " reported. For rows of a table, use kv tables import.",
       "Exit code: 0 all is written, 1 it failed, 2 the file cannot be used."
     })
 public final class ImportCommand implements Callable<Integer> {
@@ -53,9 +57,7 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Mixin private SourceOptions input = new SourceOptions();
 
-  @Option(
-      names = "--keep-existing",
-      description = "write only keys that have no value; of duplicates in the file the first wins")
+  @Option(names = "--keep-existing", description = "write only keys that have no value")
   private boolean keepExisting;
 
   @Option(
@@ -94,14 +96,20 @@ public final class ImportCommand implements Callable<Integer> {
             List.of("import", file.equals("-") ? file : Path.of(file).toAbsolutePath().toString()));
     words.addAll(
         Advice.given(
-            requireNonNull(spec), "--format", "--charset", "--keep-existing", RecordsCheck.REPAIR));
+            requireNonNull(spec),
+            "--format",
+            "--charset",
+            "--from",
+            "--keep-existing",
+            RecordsCheck.REPAIR));
     return words;
   }
 
   /* Returns the prefix of all keys. */
   private byte[] check(Source source, RecordsCheck records, int maxValueBytes, Terminal terminal) {
     Notices notices = new Notices();
-    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, keepExisting);
+    boolean[] isSorted = {true};
+    byte[][] last = {{}};
     long[] entries = {0};
     byte[][] prefix = {{}};
     source.read(
@@ -113,14 +121,39 @@ public final class ImportCommand implements Callable<Integer> {
               entries[0]++ == 0
                   ? entry.key()
                   : AuditedWrites.commonPrefix(List.of(prefix[0], entry.key()));
-          seen.add(entry.key(), place);
+          isSorted[0] &= Arrays.compareUnsigned(last[0], entry.key()) < 0;
+          last[0] = entry.key();
           records.add(entry, place);
         });
+    if (!isSorted[0]) {
+      checkRepetitions(source, maxValueBytes);
+    }
     notices.sentences(source.name()).forEach(terminal::say);
     if (entries[0] == 0 && source.isFile()) {
       throw new InvalidInputException(source.name() + " holds no entry");
     }
     return prefix[0];
+  }
+
+  /* Otherwise the order of the lines would choose a value. */
+  private static void checkRepetitions(Source source, int maxValueBytes) {
+    Fingerprints fingerprints = new Fingerprints();
+    try (HashFile seen = new HashFile()) {
+      source.read(
+          "comparing keys",
+          maxValueBytes,
+          new Notices(),
+          (entry, place) -> {
+            long own = fingerprints.of(entry.value(), Codec.int64().encode(entry.expireAt())) >>> 1;
+            long earlier = seen.putIfAbsent(entry.key(), own);
+            if (earlier != HashFile.ABSENT && earlier != own) {
+              throw place.refused(
+                  "an earlier line has the key "
+                      + Shown.bytes(entry.key())
+                      + " with another value or expiry; delete one of the lines");
+            }
+          });
+    }
   }
 
   private void write(

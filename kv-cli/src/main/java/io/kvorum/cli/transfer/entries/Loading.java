@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -26,8 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes many entries, many in a commit, and some commits at a time. Of entries with the same key
- * the last one stays, or the first if existing values are kept. One thread.
+ * Writes many entries, many in a commit, and some commits at a time. Entries with the same key must
+ * be equal. One thread.
  */
 final class Loading implements EntryVisitor {
 
@@ -36,7 +35,7 @@ final class Loading implements EntryVisitor {
   private static final int MAX_UNDER_WAY = 4;
 
   /** A commit that is not known to be durable yet. */
-  private record Sent(Set<ByteBuffer> keys, CompletableFuture<Commit> write) {}
+  private record Sent(int entries, CompletableFuture<Commit> write) {}
 
   private final KeySpace keys;
   private final boolean keepsExisting;
@@ -65,11 +64,7 @@ final class Loading implements EntryVisitor {
     if (batch.size() == BATCH_ENTRIES || batchBytes + bytes > BATCH_BYTES) {
       send();
     }
-    ByteBuffer key = ByteBuffer.wrap(entry.key());
-    while (underWay.stream().anyMatch(sent -> sent.keys().contains(key))) {
-      awaitFirst(); // commits that are under way together have no order
-    }
-    batch.merge(key, entry, (first, last) -> keepsExisting ? first : last);
+    batch.put(ByteBuffer.wrap(entry.key()), entry);
     batchBytes += bytes;
     if (bytes > BATCH_BYTES) {
       finish(); // a long value has a commit of its own, and no second one is held in memory
@@ -89,7 +84,7 @@ final class Loading implements EntryVisitor {
     if (keepsExisting || !reservationsOf(puts).isEmpty()) {
       commit(puts, !keepsExisting);
     } else if (!puts.isEmpty()) {
-      underWay.add(new Sent(batch.keySet(), keys.write(puts)));
+      underWay.add(new Sent(puts.size(), keys.write(puts)));
     }
     batch = new LinkedHashMap<>();
     batchBytes = 0;
@@ -133,7 +128,7 @@ final class Loading implements EntryVisitor {
   private void awaitFirst() {
     Sent first = underWay.remove();
     lastCommitTs = Math.max(lastCommitTs, AuditedWrites.await(first.write()).timestamp());
-    written += first.keys().size();
+    written += first.entries();
   }
 
   /** Writes the rest, and waits until everything is durable. */

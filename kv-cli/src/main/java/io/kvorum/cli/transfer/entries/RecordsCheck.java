@@ -12,15 +12,12 @@ import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Place;
-import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Fingerprints;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.ImportMark;
 import io.kvorum.records.internal.tools.Rows;
 import io.kvorum.records.internal.tools.Schemas;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -170,16 +167,12 @@ final class RecordsCheck {
     }
     if (!destinations.isEmpty()) {
       try (HashFile values = new HashFile()) {
-        file.accept((entry, place) -> remember(entry, place, values));
+        file.accept((entry, place) -> remember(entry, values));
         destinations.values().forEach(into -> addStored(into, values));
         file.accept(
             (entry, place) ->
                 checkRow(new KeyValue(entry.key(), entry.value()), place, "this row", values));
         destinations.values().forEach(into -> checkEarlierRows(into, values));
-      } catch (UncheckedIOException e) {
-        throw Source.noTemporaryFile(requireNonNull(e.getCause()));
-      } catch (IOException e) {
-        throw Source.noTemporaryFile(e);
       }
     }
   }
@@ -255,16 +248,12 @@ final class RecordsCheck {
     return CommandText.of(Stream.concat(command.stream(), Stream.of(REPAIR)).toList());
   }
 
-  private void remember(Mutation.Put entry, Place place, HashFile values) {
+  private void remember(Mutation.Put entry, HashFile values) {
     Destination into = of(destinations, entry.key());
     if (into == null) {
       return;
-    } else if (!addEntry(into, new KeyValue(entry.key(), entry.value()), values)) {
-      throw place.refused(
-          "this key of "
-              + into.description
-              + " appears twice in the file, with different values; import one export at a time");
     }
+    boolean unused = addEntry(into, new KeyValue(entry.key(), entry.value()), values);
     if (Arrays.compareUnsigned(entry.key(), into.firstKey) < 0) {
       into.firstKey = entry.key();
     }
@@ -272,14 +261,10 @@ final class RecordsCheck {
 
   /* Returns false if the key is known with another value. */
   private boolean addEntry(Destination into, KeyValue entry, HashFile values) {
-    try {
-      long value = fingerprints.of(entry.value());
-      long earlier = values.putIfAbsent(entry.key(), value);
-      into.checksum += earlier == HashFile.ABSENT ? checksum(into, entry) : 0;
-      return earlier == HashFile.ABSENT || earlier == value;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    long value = fingerprints.of(entry.value());
+    long earlier = values.putIfAbsent(entry.key(), value);
+    into.checksum += earlier == HashFile.ABSENT ? checksum(into, entry) : 0;
+    return earlier == HashFile.ABSENT || earlier == value;
   }
 
   /*

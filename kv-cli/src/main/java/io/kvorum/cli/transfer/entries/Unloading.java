@@ -8,14 +8,12 @@ import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.EntryOutput;
+import io.kvorum.cli.transfer.format.ExpiryOptions;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
-import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Lays out the entries of one export, and counts them. One thread. */
 final class Unloading implements KeySpace.Visitor {
@@ -28,7 +26,6 @@ final class Unloading implements KeySpace.Visitor {
   private long left;
   private long ofLibrary;
   private long announced;
-  private long madeLasting;
 
   /**
    * @param withoutLarge whether large values are left out; they are refused otherwise
@@ -50,24 +47,13 @@ final class Unloading implements KeySpace.Visitor {
       leaveOut(entry);
     } else {
       try {
-        out.add(entry, expiry(expireAt));
+        out.add(entry, withExpiries ? ExpiryOptions.timeOf(expireAt) : null);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
       progress.reached(++written);
     }
     return true;
-  }
-
-  /* Null if none is to be written. */
-  private @Nullable Instant expiry(long expireAt) {
-    if (!withExpiries) {
-      madeLasting += expireAt > 0 ? 1 : 0;
-
-      return null;
-    }
-
-    return expireAt == 0 ? null : Instant.ofEpochMilli(LogTime.millisOf(expireAt));
   }
 
   private void leaveOut(KeyValue entry) {
@@ -95,13 +81,6 @@ final class Unloading implements KeySpace.Visitor {
       all.add(
           announced + " entries were left out, because they are announced and end with a lease");
     }
-    if (madeLasting > 0) {
-      all.add(
-          madeLasting
-              + " entries expire, but will not once they are imported; --with-expiries keeps"
-              + " their times");
-    }
-
     return all;
   }
 

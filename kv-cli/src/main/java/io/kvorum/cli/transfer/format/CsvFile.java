@@ -30,17 +30,13 @@ public final class CsvFile {
 
   private static final String MARK = "\uFEFF";
 
-  /** The rows below a header. */
-  interface Rows {
-    /** Null at the end. */
-    CsvRows.@Nullable Row next() throws IOException;
-  }
-
   private final CsvHeader header;
+  private final CsvCells rows;
   private final Reading reading;
   private byte[] lastKey = {};
 
-  private CsvFile(CsvHeader header, Reading reading) {
+  private CsvFile(CsvHeader header, CsvCells rows, Reading reading) {
+    this.rows = rows;
     this.header = header;
     this.reading = reading;
   }
@@ -50,47 +46,53 @@ public final class CsvFile {
    *
    * @throws InvalidInputException naming the line that is wrong
    */
-  public static void read(BufferedReader in, Reading reading) throws IOException {
-    CsvHeader header = CsvHeader.read(in, reading);
+  static void read(Source source, BufferedReader in, Reading reading) throws IOException {
+    CsvHeader.Line line =
+        CsvHeader.locate(in, reading.file(), reading.notices(), CsvHeader::isOne)
+            .orElseThrow(() -> CsvHeader.missing(reading));
+    CsvHeader header = CsvHeader.of(line.place(), line.separator(), line.names(), line.isQuoted());
     boolean isText = header.value().field().form() == ByteForm.TEXT;
     int longest = reading.maxValueBytes() * (isText ? 1 : 2) + ROOM_BESIDE;
     CsvRows.Limit limit = new CsvRows.Limit(longest, reading.limit());
-    read(
-        header, new CsvRows(in, header.separator(), reading.at(header.line() + 1), limit), reading);
+    read(header, CsvCells.of(source, line, false, in, limit, reading.notices()), reading);
   }
 
   /** The same for the rows below a header that was read, of a text or of a workbook. */
-  public static void read(CsvHeader header, Rows rows, Reading reading) throws IOException {
+  static void read(CsvHeader header, CsvCells rows, Reading reading) throws IOException {
     for (int i = 0; i < header.names().size(); i++) {
       String name = header.names().get(i);
       if (!header.reads(i) && !name.isBlank()) {
         reading.notices().drop(name.strip().replace('\n', ' '));
       }
     }
-    new CsvFile(header, reading).read(rows);
+    new CsvFile(header, rows, reading).read();
   }
 
-  private void read(Rows rows) throws IOException {
-    CsvRows.Row row = filled(rows);
+  private void read() throws IOException {
+    CsvRows.Row row = filled();
     while (row != null) {
       List<String> names = names(row);
       if (CsvHeader.isOne(names)) {
-        CsvRows.Row next = filled(rows);
+        CsvRows.Row next = filled();
         headerAgain(row, names, next);
         row = next;
       } else {
         entry(row);
-        row = filled(rows);
+        row = filled();
       }
     }
   }
 
-  private static CsvRows.@Nullable Row filled(Rows rows) throws IOException {
+  private CsvRows.@Nullable Row filled() throws IOException {
     CsvRows.Row row = rows.next();
-    while (row != null && row.cells().stream().allMatch(cell -> cell.text().isEmpty())) {
+    while (row != null && row.cells().stream().allMatch(CsvFile::isBlank)) {
       row = rows.next();
     }
     return row;
+  }
+
+  private static boolean isBlank(CsvRows.Cell cell) {
+    return cell.isQuoted() ? cell.text().isEmpty() : cell.text().isBlank();
   }
 
   /* The row as a header. That of a file that was appended may follow a byte-order mark. */
@@ -102,7 +104,8 @@ public final class CsvFile {
   }
 
   /* Files were joined, or this is an entry that looks so. An export shows which: it is sorted. */
-  private void headerAgain(CsvRows.Row row, List<String> names, CsvRows.@Nullable Row next) {
+  private void headerAgain(CsvRows.Row row, List<String> names, CsvRows.@Nullable Row next)
+      throws IOException {
     if (isOfExport(row, next)) {
       reading.notices().add(row.place(), "looks like a header, and is taken as an entry");
       entry(row);
@@ -137,7 +140,7 @@ public final class CsvFile {
     return column < 0 || column >= row.cells().size() ? "" : row.cells().get(column).text();
   }
 
-  private void entry(CsvRows.Row row) {
+  private void entry(CsvRows.Row row) throws IOException {
     for (int i = 0; i < row.cells().size(); i++) {
       if (header.reads(i) || text(row, i).isEmpty()) {
         continue;
@@ -155,32 +158,30 @@ public final class CsvFile {
     }
     byte[] key = bytes(row, header.key());
     byte[] value = bytes(row, header.value());
-    reading.entry(row.place(), key, value, row.place().expiry(text(row, header.expiry())));
+    String expiry = meant(row, header.expiry(), JsonEntry.EXPIRY, false);
+    reading.entry(row.place(), key, value, expiry == null ? 0 : row.place().expiry(expiry));
     lastKey = key == null ? lastKey : key;
   }
 
-  private byte @Nullable [] bytes(CsvRows.Row row, CsvHeader.Column column) {
-    if (column.index() >= row.cells().size()) {
+  private byte @Nullable [] bytes(CsvRows.Row row, CsvHeader.Column column) throws IOException {
+    Field field = column.field();
+    String text = meant(row, column.index(), field.name(), field.form() == ByteForm.TEXT);
+    return text == null ? null : row.place().bytes(field, text);
+  }
+
+  private @Nullable String meant(CsvRows.Row row, int column, String name, boolean isText)
+      throws IOException {
+    if (column < 0 || column >= row.cells().size()) {
       return null;
     }
-    CsvRows.Cell cell = row.cells().get(column.index());
-    boolean isText = column.field().form() == ByteForm.TEXT;
-    // As in '--verbose': a pair of apostrophes that a person has typed.
-    boolean isPair = !(header.isQuoted() && cell.isQuoted()) && cell.text().endsWith("'");
-    String text = isPair ? cell.text() : unguarded(cell.text());
-    if (isText && text.length() < cell.text().length()) {
-      reading
-          .notices()
-          .add(
-              row.place(),
-              "removed the apostrophe that an export puts before = + - @; a second one would stay");
+    CsvRows.Cell cell = row.cells().get(column);
+    try {
+      return rows.text(row.place(), isText, cell);
+    } catch (IllegalArgumentException e) {
+      throw row.place()
+          .refused(
+              "the " + name + " is " + Place.quoted(cell.text()) + ", which " + e.getMessage());
     }
-    if (isText && cell.isTrimmed()) {
-      reading
-          .notices()
-          .add(row.place(), "trimmed the spaces around a cell; between double quotes they stay");
-    }
-    return row.place().bytes(column.field(), text);
   }
 
   /** Quotes every cell, so that no spreadsheet trims or splits one. */

@@ -17,20 +17,13 @@ import java.util.stream.IntStream;
  * spreadsheets separate cells as their country does, so the names tell where it is and what the
  * separator is.
  *
- * @param line the number of its last line in the file
  * @param separator {@link #NO_SEPARATOR} in a sheet of a workbook
  * @param names of all columns
  * @param isQuoted whether each name stands between quotes, as in an export
  * @param expiry the column of expiries; -1 if there is none
  */
 public record CsvHeader(
-    long line,
-    char separator,
-    List<String> names,
-    boolean isQuoted,
-    Column key,
-    Column value,
-    int expiry) {
+    char separator, List<String> names, boolean isQuoted, Column key, Column value, int expiry) {
 
   /** How far down it is looked for. */
   static final int MAX_LINES = 50;
@@ -45,14 +38,16 @@ public record CsvHeader(
   /** The column of the keys, or that of the values. */
   record Column(int index, Field field) {}
 
-  /** A line that names columns, whatever they mean. */
-  public record Line(Place place, char separator, List<String> names, boolean isQuoted) {}
-
-  /** Reads up to the end of the header. */
-  public static CsvHeader read(BufferedReader in, Reading reading) throws IOException {
-    return locate(in, reading.file(), reading.notices(), CsvHeader::isOne)
-        .map(line -> of(line.place(), line.separator(), line.names(), line.isQuoted()))
-        .orElseThrow(() -> missing(reading));
+  /**
+   * A line that names columns, whatever they mean.
+   *
+   * @param isPadded whether each name after the first has spaces around it
+   */
+  public record Line(
+      Place place, char separator, List<String> names, boolean isQuoted, boolean isPadded) {
+    Place below() {
+      return new Place(place.file(), place.line() + 1);
+    }
   }
 
   /** Reads up to the end of the first line whose cells pass a test. */
@@ -63,6 +58,9 @@ public record CsvHeader(
     String begun = ""; // lines above, if they end within a cell
     for (int number = 1; number <= lines.size(); number++) {
       String line = lines.get(number - 1);
+      if (InputText.isUndecoded(line) || line.indexOf(0) >= 0) {
+        throw new Place(file, number).refused("the line " + Place.UNDECODED);
+      }
       String text = begun + line;
       Optional<Line> header = find(new Place(file, number), text, isHeader);
       if (header.isEmpty() && !begun.isEmpty()) {
@@ -78,9 +76,7 @@ public record CsvHeader(
         }
         return header;
       }
-      if (number == 1 && InputText.isUndecoded(line)) {
-        break;
-      }
+
       begun = endsWithinCell(begun + line) ? begun + line + '\n' : "";
     }
     return Optional.empty();
@@ -91,9 +87,8 @@ public record CsvHeader(
     return of(place, NO_SEPARATOR, names, true);
   }
 
-  private static CsvHeader of(Place place, char separator, List<String> names, boolean isQuoted) {
+  static CsvHeader of(Place place, char separator, List<String> names, boolean isQuoted) {
     return new CsvHeader(
-        place.line(),
         separator,
         names,
         isQuoted,
@@ -137,8 +132,10 @@ public record CsvHeader(
       List<CsvRows.Cell> cells = cells(place, text, separator);
       List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
       if (isHeader.test(names)) {
-        return Optional.of(
-            new Line(place, separator, names, cells.stream().allMatch(CsvRows.Cell::isQuoted)));
+        boolean isQuoted = cells.stream().allMatch(CsvRows.Cell::isQuoted);
+        boolean isPadded =
+            cells.size() > 1 && cells.stream().skip(1).allMatch(CsvRows.Cell::isTrimmed);
+        return Optional.of(new Line(place, separator, names, isQuoted, isPadded));
       }
     }
     return Optional.empty();

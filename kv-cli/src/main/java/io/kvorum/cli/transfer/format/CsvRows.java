@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * around a cell do not count, unless tabs are the separators. The file of a database has its own
  * {@link Syntax}. One thread.
  */
-public final class CsvRows implements CsvFile.Rows {
+public final class CsvRows {
 
   /* Commons CSV, which writes our files, cannot bound a cell, nor tell what it has trimmed. */
 
@@ -94,7 +94,6 @@ public final class CsvRows implements CsvFile.Rows {
    *
    * @throws InvalidInputException naming the line where the row begins
    */
-  @Override
   public @Nullable Row next() throws IOException {
     while (!syntax.isExact() && isLineEnd(peek())) {
       skip();

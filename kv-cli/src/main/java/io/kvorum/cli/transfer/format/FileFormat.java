@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
-import io.kvorum.cli.text.Terminal;
+import io.kvorum.cli.entries.InvalidInputException;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +27,10 @@ public enum FileFormat {
     return name.endsWith(".csv") ? CSV : JSON;
   }
 
-  /** The format of an export. Warns if the name suggests a workbook that no export writes. */
-  public static FileFormat of(String file, @Nullable FileFormat named, Terminal terminal) {
+  /** The format of an export. Refuses a name that promises a workbook which no export writes. */
+  public static FileFormat of(String file, @Nullable FileFormat named) {
     if (named == null && file.matches("(?i).*\\.(xls|xlsb|xlsm|ods|numbers)")) {
-      terminal.say("this file gets JSON lines; for a spreadsheet, end its name with .xlsx");
+      throw new InvalidInputException("for a spreadsheet, end the file's name with .xlsx");
     }
     return named == null ? of(file) : named;
   }

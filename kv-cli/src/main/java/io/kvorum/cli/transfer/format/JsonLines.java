@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Field;
+import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.cli.text.Shown;
 import java.io.BufferedReader;
@@ -74,6 +75,7 @@ public final class JsonLines {
         .streamReadConstraints(
             StreamReadConstraints.builder()
                 .maxStringLength(2 * maxValueBytes + ROOM_BESIDE)
+                .maxNumberLength(maxValueBytes)
                 .maxNameLength(ROOM_BESIDE)
                 .build())
         .build()
@@ -133,7 +135,12 @@ public final class JsonLines {
         throw place(file, parser)
             .refused("the JSON is too long, or nested too deeply; " + Reading.limit(maxValueBytes));
       } catch (JsonProcessingException e) {
-        throw place(file, parser).refused("invalid JSON: " + Shown.json(why(e)));
+        boolean isUndecoded = why(e).contains("code 0)") || InputText.isUndecoded(why(e));
+        throw place(file, parser)
+            .refused(
+                isUndecoded
+                    ? "the line " + Place.UNDECODED
+                    : "invalid JSON: " + Shown.json(why(e)));
       }
     }
   }

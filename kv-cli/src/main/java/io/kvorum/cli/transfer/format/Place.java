@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Field;
 import io.kvorum.cli.text.InputText;
@@ -12,6 +15,7 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
 import java.time.format.ResolverStyle;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Where an entry stands in a file, for messages. */
 public record Place(String file, long line) {
@@ -38,6 +42,11 @@ public record Place(String file, long line) {
     return file + ", line " + line + ": " + what;
   }
 
+  /** A value for a message: short, and without control characters. */
+  public static String quoted(@Nullable Object value) {
+    return KeyText.of(String.valueOf(value).getBytes(UTF_8));
+  }
+
   /** The bytes that a text stands for. */
   public byte[] bytes(Field field, String text) {
     if (InputText.isUndecoded(text)) {
@@ -51,7 +60,7 @@ public record Place(String file, long line) {
   }
 
   /** The timestamp that a time stands for; 0, for never, if the text is blank. */
-  long expiry(String text) {
+  public long expiry(String text) {
     if (text.isBlank()) {
       return 0;
     }

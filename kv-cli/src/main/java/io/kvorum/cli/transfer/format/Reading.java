@@ -19,8 +19,8 @@ public record Reading(String file, int maxValueBytes, Notices notices, EntryVisi
     implements Source.Content {
 
   @Override
-  public void readCsv(BufferedReader text) throws IOException {
-    CsvFile.read(text, this);
+  public void readCsv(Source source, BufferedReader text) throws IOException {
+    CsvFile.read(source, text, this);
   }
 
   @Override

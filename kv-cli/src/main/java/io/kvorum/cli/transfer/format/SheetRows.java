@@ -5,7 +5,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,8 +26,10 @@ public final class SheetRows implements Closeable {
     NUMBER("a number or a date"),
     /** A number of days in the format of a date or time, or ISO 8601. */
     DATE("a number or a date"),
+    /** A number of days in a format such as {@code [h]:mm}. */
+    DURATION("a duration"),
     BOOLEAN("a truth value"),
-    FORMULA("a formula"),
+    FORMULA("a formula without a stored result"),
     ERROR("an error");
 
     public final String words;
@@ -66,16 +67,20 @@ public final class SheetRows implements Closeable {
 
   private final XmlPart xml;
   private final SharedStrings strings;
-  private final BitSet plainStyles;
-  private final BitSet dateStyles;
+  private final List<Kind> styles;
+  private final boolean isCalculated;
   private int lastRow;
   private boolean isBehindRows;
 
-  SheetRows(XmlPart xml, SharedStrings strings, BitSet plainStyles, BitSet dateStyles) {
+  /**
+   * @param styles for each style, what it makes of a number
+   * @param isCalculated false if a program may have stored 0 in place of a formula's result
+   */
+  SheetRows(XmlPart xml, SharedStrings strings, List<Kind> styles, boolean isCalculated) {
     this.xml = xml;
     this.strings = strings;
-    this.plainStyles = plainStyles;
-    this.dateStyles = dateStyles;
+    this.styles = styles;
+    this.isCalculated = isCalculated;
   }
 
   /** The next row that is not empty; null at the end. */
@@ -153,7 +158,7 @@ public final class SheetRows implements Closeable {
         text = xml.string();
       }
     }
-    if (isFormula) {
+    if (isFormula && (text.isEmpty() ? !type.equals("str") : text.equals("0") && !isCalculated)) {
       return new Cell(column, Kind.FORMULA, text);
     }
     return switch (type) {
@@ -164,9 +169,13 @@ public final class SheetRows implements Closeable {
       case "d" -> new Cell(column, Kind.DATE, text);
       case "n", "" -> {
         Matcher whole = WHOLE.matcher(text);
-        yield plainStyles.get(style) && whole.matches()
-            ? new Cell(column, Kind.WHOLE_NUMBER, whole.group(1))
-            : new Cell(column, dateStyles.get(style) ? Kind.DATE : Kind.NUMBER, text);
+        Kind kind = style < styles.size() ? styles.get(style) : Kind.NUMBER;
+        if (kind != Kind.WHOLE_NUMBER) {
+          yield new Cell(column, kind, text);
+        }
+        yield whole.matches()
+            ? new Cell(column, kind, whole.group(1))
+            : new Cell(column, Kind.NUMBER, text);
       }
       default -> throw xml.damaged("has a cell of an unknown type in row " + lastRow);
     };

@@ -12,7 +12,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -35,7 +34,7 @@ public final class Source implements AutoCloseable {
 
   /** Reads a file in the format that was found. */
   public interface Content {
-    void readCsv(BufferedReader text) throws IOException;
+    void readCsv(Source source, BufferedReader text) throws IOException;
 
     void readJson(Text text) throws IOException;
 
@@ -50,45 +49,35 @@ public final class Source implements AutoCloseable {
   private final String name;
   private final FileChannel content;
   private final boolean isFile;
-  private final @Nullable Charset charset;
-  private final @Nullable FileFormat format;
+  private final SourceOptions options;
 
-  private Source(
-      String name,
-      FileChannel content,
-      boolean isFile,
-      @Nullable Charset charset,
-      @Nullable FileFormat format) {
+  private Source(String name, FileChannel content, boolean isFile, SourceOptions options) {
     this.name = name;
     this.content = content;
     this.isFile = isFile;
-    this.charset = charset;
-    this.format = format;
+    this.options = options;
   }
 
   /**
    * Opens a file or standard input.
    *
    * @param path null for standard input
-   * @param charset null to find out
-   * @param format null to find out
    * @throws InvalidInputException if it cannot be read
    */
-  public static Source open(
-      @Nullable Path path, @Nullable Charset charset, @Nullable FileFormat format) {
+  static Source open(@Nullable Path path, SourceOptions options) {
     String name = path == null ? "standard input" : path.toString();
     if (path != null && (!Files.exists(path) || Files.isDirectory(path))) {
       throw new InvalidInputException("there is no file " + path);
     }
     try {
       if (path != null && Files.isRegularFile(path)) {
-        return new Source(name, FileChannel.open(path), true, charset, format);
+        return new Source(name, FileChannel.open(path), true, options);
       }
     } catch (IOException e) {
       throw unreadable(name, e);
     }
     try (InputStream in = path == null ? System.in : Files.newInputStream(path)) {
-      return new Source(name, copy(in), false, charset, format);
+      return new Source(name, copy(in), false, options);
     } catch (IOException e) {
       throw new InvalidInputException(
           name + " cannot be copied into a temporary file: " + DiskError.reason(e));
@@ -135,12 +124,22 @@ public final class Source implements AutoCloseable {
 
   /** The format that the user has named; null if the content decides. */
   public @Nullable FileFormat format() {
-    return format;
+    return options.format;
+  }
+
+  /** The origin that the user has named, or null. */
+  public @Nullable Origin from() {
+    return options.from;
+  }
+
+  /** The origin, if it is a database. */
+  public @Nullable Origin database() {
+    return options.from == Origin.SPREADSHEET ? null : options.from;
   }
 
   /** The text from its start, beside any reading that is under way. */
   public BufferedReader text() throws IOException {
-    return InputText.open(new FromStart(count -> {}), charset);
+    return InputText.open(new FromStart(count -> {}), options.charset);
   }
 
   /** False for standard input and pipes. */
@@ -159,6 +158,7 @@ public final class Source implements AutoCloseable {
   }
 
   public void read(String task, Content reading) {
+    FileFormat format = options.format;
     try {
       if (format == null ? XlsxFile.isOne(new FromStart(count -> {})) : format == FileFormat.XLSX) {
         readWorkbook(task, reading);
@@ -171,6 +171,10 @@ public final class Source implements AutoCloseable {
   }
 
   private void readWorkbook(String task, Content reading) throws IOException {
+    if (database() != null) {
+      throw new InvalidInputException(
+          name + " is a workbook, which " + from() + " does not write; leave out --from");
+    }
     XlsxFile.checkKind(name, new FromStart(count -> {}));
     try (Progress progress = new Progress(task, "rows", -1);
         XlsxArchive archive = XlsxArchive.open(name, new FromStart(count -> {}))) {
@@ -185,7 +189,7 @@ public final class Source implements AutoCloseable {
       if (isJson(text)) {
         reading.readJson(() -> text(progress));
       } else {
-        reading.readCsv(text);
+        reading.readCsv(this, text);
       }
     }
   }
@@ -207,12 +211,12 @@ public final class Source implements AutoCloseable {
   }
 
   private BufferedReader text(Progress progress) throws IOException {
-    return InputText.open(new FromStart(progress::reached), charset);
+    return InputText.open(new FromStart(progress::reached), options.charset);
   }
 
   private boolean isJson(BufferedReader text) throws IOException {
-    if (format != null) {
-      return format == FileFormat.JSON;
+    if (options.format != null) {
+      return options.format == FileFormat.JSON;
     }
     text.mark(LOOK_CHARS);
     int first = afterSpaces(text);

@@ -13,16 +13,23 @@ public final class SourceOptions {
       names = "--format",
       paramLabel = "FORMAT",
       description = "json, csv, tsv or xlsx; detected from the content by default")
-  private @Nullable FileFormat format;
+  @Nullable FileFormat format;
 
   @Option(
       names = "--charset",
       paramLabel = "NAME",
-      description = "how the file is encoded, if it is neither UTF-8 nor UTF-16")
-  private @Nullable Charset charset;
+      description = "the encoding of a file without a byte-order mark (default: UTF-8)")
+  @Nullable Charset charset;
+
+  @Option(
+      names = "--from",
+      paramLabel = "PROGRAM",
+      description =
+          "postgres, mysql, sqlite or spreadsheet: read nulls, quotes and escapes as it writes them")
+  @Nullable Origin from;
 
   /** Opens a file, or standard input for {@code -}. */
   public Source open(String file) {
-    return Source.open(file.equals("-") ? null : Path.of(file), charset, format);
+    return Source.open(file.equals("-") ? null : Path.of(file), this);
   }
 }

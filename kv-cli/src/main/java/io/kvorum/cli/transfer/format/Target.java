@@ -2,6 +2,11 @@
 package io.kvorum.cli.transfer.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.nio.file.attribute.PosixFilePermission.OWNER_READ;
+import static java.nio.file.attribute.PosixFilePermission.OWNER_WRITE;
+import static java.nio.file.attribute.PosixFilePermissions.asFileAttribute;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.DiskError;
@@ -16,10 +21,16 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.util.Set;
 
-/** The file of an export, which gets its name only when it is whole; or standard output. */
+/**
+ * The file of an export, which only its owner can read, and which gets its name when it is whole;
+ * or standard output.
+ */
 public final class Target {
 
   public interface Writing<T> {
@@ -48,9 +59,17 @@ public final class Target {
     return new BufferedWriter(new OutputStreamWriter(out, UTF_8), 1 << 16);
   }
 
-  public <T> T write(Writing<T> writing) {
+  public <T> T write(FileFormat format, Writing<T> writing) {
     try {
-      return isStdout ? writing.writeTo(new StandardOutput()) : toFile(writing, Path.of(file));
+      if (!isStdout) {
+        return toFile(writing, Path.of(file));
+      }
+      PipeOutput out =
+          new PipeOutput(
+              new StandardOutput(), format == FileFormat.CSV || format == FileFormat.TSV);
+      T done = writing.writeTo(out);
+      out.finish();
+      return done;
     } catch (UncheckedIOException e) {
       throw notWritten(requireNonNull(e.getCause()));
     } catch (IOException e) {
@@ -71,14 +90,28 @@ public final class Target {
     Path unfinished = target.resolveSibling(target.getFileName() + ".unfinished");
     try {
       T done;
-      try (OutputStream out = Files.newOutputStream(unfinished)) {
+      try (OutputStream out = createPrivate(unfinished)) {
         done = writing.writeTo(out);
       }
       DurableFiles.sync(unfinished); // or a power loss could leave the name on a part of the file
       Files.move(unfinished, target);
+      Path folder = target.toAbsolutePath().resolveSibling(".");
+      if (Files.isReadable(folder)) {
+        DurableFiles.sync(folder);
+      }
       return done;
     } finally {
       Files.deleteIfExists(unfinished);
     }
+  }
+
+  /* The file of a killed export is not used again, because another user may have it open. */
+  private static OutputStream createPrivate(Path file) throws IOException {
+    Files.deleteIfExists(file);
+    FileAttribute<?>[] mode =
+        file.getFileSystem().supportedFileAttributeViews().contains("posix")
+            ? new FileAttribute<?>[] {asFileAttribute(Set.of(OWNER_READ, OWNER_WRITE))}
+            : new FileAttribute<?>[0];
+    return Channels.newOutputStream(Files.newByteChannel(file, Set.of(CREATE_NEW, WRITE), mode));
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.cli.transfer.format;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.transfer.format.SheetRows.Kind;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -11,13 +12,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
@@ -53,11 +51,11 @@ public final class XlsxArchive implements Closeable {
   private final SharedStrings strings;
   private final List<Sheet> sheets = new ArrayList<>();
 
-  /** The styles that show a number as it is. */
-  private final BitSet plainStyles = new BitSet();
+  /** For each style, what it makes of a number. */
+  private final List<Kind> styles = new ArrayList<>();
 
-  private final BitSet dateStyles = new BitSet();
   private boolean countsFrom1904;
+  private boolean isCalculated = true;
 
   /** What further parts may still unpack to. */
   private long roomBytes;
@@ -113,6 +111,8 @@ public final class XlsxArchive implements Closeable {
       while (xml.next()) {
         if (xml.is("workbookPr")) {
           countsFrom1904 |= List.of("1", "true").contains(xml.attribute("date1904"));
+        } else if (xml.is("calcPr")) {
+          isCalculated = !List.of("1", "true").contains(xml.attribute("fullCalcOnLoad"));
         } else if (xml.is("sheet")) {
           Relation sheet = relations.get(xml.attribute("id"));
           if (sheet == null) {
@@ -124,11 +124,11 @@ public final class XlsxArchive implements Closeable {
         }
       }
     }
-    Optional<String> styles = partOfType(relations, "styles");
-    if (styles.isPresent()) {
-      loadStyles(styles.get());
+    Optional<String> formats = partOfType(relations, "styles");
+    if (formats.isPresent()) {
+      loadStyles(formats.get());
     } else {
-      plainStyles.set(0);
+      styles.add(Kind.WHOLE_NUMBER);
     }
     Optional<String> table = partOfType(relations, "sharedStrings");
     if (table.isPresent()) {
@@ -170,26 +170,33 @@ public final class XlsxArchive implements Closeable {
   }
 
   private void loadStyles(String name) throws IOException {
-    Set<String> plain = new HashSet<>(List.of("", "0", "49")); // none, General and Text
-    Set<String> dates = new HashSet<>();
+    Map<String, Kind> formats = new HashMap<>(Map.of("46", Kind.DURATION));
+    // None, General, 0 and Text.
+    List.of("", "0", "1", "49").forEach(id -> formats.put(id, Kind.WHOLE_NUMBER));
     try (XmlPart xml = part(name, SMALL_BYTES)) {
       while (xml.next()) {
         if (xml.is("numFmt")) {
-          String code = xml.attribute("formatCode");
-          if (code.equalsIgnoreCase("General") || code.equals("@")) {
-            plain.add(xml.attribute("numFmtId"));
-          } else if (LITERAL.matcher(code).replaceAll("").matches("(?is).*[ymdhs].*")) {
-            dates.add(xml.attribute("numFmtId"));
-          }
+          formats.put(xml.attribute("numFmtId"), kindOf(xml.attribute("formatCode")));
         } else if (xml.is("cellXfs")) {
-          for (int list = xml.depth(), style = 0; xml.nextChild(list); style++) {
+          for (int list = xml.depth(); xml.nextChild(list); ) {
             String id = xml.attribute("numFmtId");
-            plainStyles.set(style, plain.contains(id));
-            dateStyles.set(style, dates.contains(id) || DATE_ID.matcher(id).matches());
+            styles.add(
+                formats.getOrDefault(id, DATE_ID.matcher(id).matches() ? Kind.DATE : Kind.NUMBER));
           }
         }
       }
     }
+  }
+
+  private static Kind kindOf(String format) {
+    if (format.matches("(?i)General|@|0")) {
+      return Kind.WHOLE_NUMBER;
+    } else if (format.matches("(?is).*\\[[hms]{1,2}].*")) {
+      return Kind.DURATION;
+    }
+    return LITERAL.matcher(format).replaceAll("").matches("(?is).*[ymdhs].*")
+        ? Kind.DATE
+        : Kind.NUMBER;
   }
 
   private XmlPart part(String name, long most) throws IOException {
@@ -225,7 +232,7 @@ public final class XlsxArchive implements Closeable {
   }
 
   public SheetRows rows(Sheet sheet) throws IOException {
-    return new SheetRows(part(sheet.part(), roomBytes), strings, plainStyles, dateStyles);
+    return new SheetRows(part(sheet.part(), roomBytes), strings, styles, isCalculated);
   }
 
   @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Reads the entries of a workbook: it finds the sheet with the header, and hands its rows to {@link
  * CsvFile} as text. A cell whose text is in doubt is refused. One thread.
  */
-final class XlsxFile implements CsvFile.Rows {
+final class XlsxFile implements CsvCells {
 
   static final int MAX_COLUMNS = 16_384;
 

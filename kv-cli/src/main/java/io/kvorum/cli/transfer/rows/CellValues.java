@@ -5,7 +5,9 @@ import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.SheetRows;
 import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.time.LocalDate;
+import java.time.LocalTime;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +19,11 @@ import org.jspecify.annotations.Nullable;
 record CellValues(String key, NumberText numbers, TimeText times) {
 
   // Spreadsheets translate TRUE and FALSE.
-  private static final Pattern TRUE =
-      Pattern.compile("(?i)1|t|y|yes|wahr|vrai|verdadero|verdadeiro|vero|waar");
-  private static final Pattern FALSE = Pattern.compile("(?i)0|f|n|no|falsch|faux|falso|onwaar");
+  static final String TRUE_WORDS = "true|wahr|vrai|verdadero|verdadeiro|vero|waar";
+  static final String FALSE_WORDS = "false|falsch|faux|falso|onwaar";
+
+  private static final Pattern TRUE = Pattern.compile("(?i)1|t|y|yes|" + TRUE_WORDS);
+  private static final Pattern FALSE = Pattern.compile("(?i)0|f|n|no|" + FALSE_WORDS);
   private static final Pattern NUMBER =
       Pattern.compile("-?\\d{1,99}(\\.\\d{1,99})?([eE][-+]?\\d{1,3})?");
   private static final Pattern EDGES = Pattern.compile("^\\h++|(?<!\\h)\\h++$");
@@ -44,6 +48,8 @@ record CellValues(String key, NumberText numbers, TimeText times) {
       return numbers.read(text);
     } else if (TimeText.TYPES.contains(type)) {
       return times.read(text, type);
+    } else if (type.equals("Duration")) {
+      return IntervalText.asDuration(text);
     } else if (type.equalsIgnoreCase("boolean")) {
       return TRUE.matcher(text).matches() ? "true" : FALSE.matcher(text).matches() ? "false" : text;
     }
@@ -69,6 +75,16 @@ record CellValues(String key, NumberText numbers, TimeText times) {
         || kind == SheetRows.Kind.WHOLE_NUMBER
         || (kind == SheetRows.Kind.BOOLEAN && type.equalsIgnoreCase("boolean"))) {
       return ofText(column, cell.text());
+    } else if (type.equals("Duration")
+        && (kind == SheetRows.Kind.DURATION
+            || (kind == SheetRows.Kind.DATE && cell.text().matches("0(\\..*)?|.*E-.*")))) {
+      return TimeText.length(cell.text()).toString();
+    } else if (kind == SheetRows.Kind.DURATION && type.equals("LocalTime")) {
+      Duration time = TimeText.length(cell.text());
+      if (time.isNegative() || time.toDays() > 0) {
+        throw new IllegalArgumentException("is a duration of " + time + ", and no time of day");
+      }
+      return LocalTime.MIDNIGHT.plus(time).toString();
     } else if (kind == SheetRows.Kind.DATE && TimeText.TYPES.contains(type)) {
       return times.read(TimeText.ofSerial(cell.text(), epoch), type);
     } else if (kind == SheetRows.Kind.NUMBER && (column.isWhole() || column.isFractional())) {

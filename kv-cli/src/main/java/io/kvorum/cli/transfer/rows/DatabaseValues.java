@@ -4,6 +4,7 @@ package io.kvorum.cli.transfer.rows;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Origin;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * types. A value that cannot be meant causes an {@link IllegalArgumentException} with the reason.
  * One thread.
  */
-record DatabaseValues(Database from, TimeText times, Notices notices) {
+record DatabaseValues(Origin from, TimeText times, Notices notices) {
 
   /** An offset of whole hours lacks its minutes. */
   private static final Pattern SHORT_OFFSET = Pattern.compile("[-+]\\d\\d$");
@@ -37,9 +38,9 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
    * @param value the text of a cell, or a tree of JSON
    */
   @Nullable Object read(Place place, Column column, @Nullable Object value) {
-    if (from == Database.SQLITE && column.isBytes() && "".equals(value)) {
+    if (from == Origin.SQLITE && column.isBytes() && "".equals(value)) {
       notices.add(place, "stored empty bytes; hex() writes null alike, but quote() does not");
-    } else if (from == Database.MYSQL && column.isBytes() && "0x".equals(value)) {
+    } else if (from == Origin.MYSQL && column.isBytes() && "0x".equals(value)) {
       notices.add(
           place, "stored empty bytes; --binary-as-hex writes null alike, but hex() does not");
     }
@@ -76,7 +77,7 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
     } else if (type.startsWith("List<") || type.startsWith("Set<")) {
       return elements(type.substring(type.indexOf('<') + 1, type.length() - 1), value);
     } else if (value instanceof Json.Numeral number) {
-      return scalar(type, from == Database.SQLITE ? real(type, number.text()) : number.text());
+      return scalar(type, from == Origin.SQLITE ? real(type, number.text()) : number.text());
     }
     return value instanceof String text ? scalar(type, text) : value;
   }
@@ -84,9 +85,7 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
   /* Any other text is JSON, which the table reads. */
   private Object elements(String type, Object value) {
     Object array =
-        from == Database.POSTGRES && value instanceof String text
-            ? PostgresArray.parse(text)
-            : value;
+        from == Origin.POSTGRES && value instanceof String text ? PostgresArray.parse(text) : value;
     if (!(array instanceof List<?> given)) {
       return value;
     }
@@ -135,20 +134,20 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
     } else if (InputText.isUndecoded(text)) {
       throw notHex();
     }
-    return from == Database.SQLITE && text.equals("NULL") ? null : text;
+    return from == Origin.SQLITE && text.equals("NULL") ? null : text;
   }
 
   private @Nullable String bytes(String text) {
     String digits = text;
-    if (from == Database.SQLITE) {
+    if (from == Origin.SQLITE) {
       if (text.equals("NULL")) { // of quote()
         return null;
       }
       Matcher blob = SQLITE_BLOB.matcher(text);
       digits = blob.matches() ? blob.group(1) : text;
-    } else if (text.startsWith(from == Database.POSTGRES ? "\\x" : "0x")) {
+    } else if (text.startsWith(from == Origin.POSTGRES ? "\\x" : "0x")) {
       digits = text.substring(2);
-    } else if (from == Database.POSTGRES) {
+    } else if (from == Origin.POSTGRES) {
       throw notHex();
     }
     try {
@@ -164,7 +163,7 @@ record DatabaseValues(Database from, TimeText times, Notices notices) {
             + switch (from) {
               case POSTGRES -> "as bytea, with bytea_output = hex";
               case MYSQL -> "with hex()";
-              case SQLITE -> "with quote()";
+              default -> "with quote()";
             });
   }
 }

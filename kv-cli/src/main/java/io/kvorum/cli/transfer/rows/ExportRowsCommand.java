@@ -11,8 +11,10 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.cli.transfer.format.ExpiryOptions;
 import io.kvorum.cli.transfer.format.FileFormat;
 import io.kvorum.cli.transfer.format.Target;
+import io.kvorum.cli.transfer.rows.RowExport.Expiries;
 import io.kvorum.records.internal.tools.Rows;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
@@ -40,6 +42,12 @@ public final class ExportRowsCommand implements Callable<Integer> {
 
   @Mixin private TableOptions common = new TableOptions();
   @Mixin private MomentOptions moment = new MomentOptions();
+  @Mixin private ExpiryOptions expiries = new ExpiryOptions();
+
+  @Option(
+      names = "--without-base",
+      description = "leave out the column by which an import tells edited rows from the others")
+  private boolean withoutBase;
 
   @Option(
       names = "--format",
@@ -60,7 +68,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
     POSTGRES
   }
 
-  private record Result(long rows, long expiring, List<String> warnings) {}
+  private record Result(long rows, List<String> warnings) {}
 
   @Override
   public Integer call() {
@@ -69,6 +77,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
           "--to postgres writes only CSV; "
               + (format == null ? "end the file's name with .csv" : "leave out --format"));
     }
+    FileFormat layout = to == null ? FileFormat.of(file, format) : FileFormat.CSV;
     Target target = new Target(file, common.json);
     OptionalLong past = moment.timestamp();
     return common.run(
@@ -83,7 +92,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
           Rows rows = Schemas.of(from.kv()).with(snapshot).rows(common.name);
           TableOptions.checkOpen(rows);
           try (MvccCursor cursor = from.kv().openCursor(rows.range(), snapshot)) {
-            summarize(target.write(out -> write(rows, cursor, out)));
+            summarize(target.write(layout, out -> write(rows, cursor, layout, out)));
           }
           return 0;
         });
@@ -92,11 +101,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
   private void summarize(Result result) {
     Terminal terminal = common.terminal();
     result.warnings().forEach(warning -> terminal.say(Shown.sentence(warning)));
-    if (result.expiring() > 0) {
-      terminal.say(
-          Shown.count(result.expiring(), "row")
-              + " will expire; the file does not include expiry times");
-    }
+
     if (common.json) {
       terminal.print(new JsonObject().with("rows", result.rows()).toString());
     } else {
@@ -104,21 +109,19 @@ public final class ExportRowsCommand implements Callable<Integer> {
     }
   }
 
-  private Result write(Rows table, MvccCursor cursor, OutputStream out) throws IOException {
+  private Result write(Rows table, MvccCursor cursor, FileFormat layout, OutputStream out)
+      throws IOException {
+    Expiries times = expiries.areWritten() ? Expiries.WRITTEN : Expiries.DROPPED;
+    RowExport export =
+        to == null
+            ? new RowExport(table, times, !withoutBase)
+            : new RowExport(table, expiries.isGiven() ? times : Expiries.REFUSED, false);
     RowOutput output =
-        to == Destination.POSTGRES
-            ? new PostgresOutput(table.description(), out)
-            : RowOutput.of(
-                FileFormat.of(file, format, common.terminal()), table.description(), out);
-    long rows = 0;
-    long expiring = 0;
+        to == null
+            ? RowOutput.of(layout, table.description(), export.extraColumns(), out)
+            : new PostgresOutput(table.description(), export.extraColumns(), out);
     try (Progress progress = new Progress("exporting", "rows", -1)) {
-      while (cursor.next()) {
-        output.add(table.row(cursor.entry()));
-        expiring += cursor.expireAt() > 0 ? 1 : 0;
-        progress.reached(++rows);
-      }
-      return new Result(rows, expiring, output.finish());
+      return new Result(export.write(cursor, output, progress), output.finish());
     }
   }
 }

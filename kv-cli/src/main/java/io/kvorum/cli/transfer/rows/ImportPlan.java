@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,7 @@ final class ImportPlan implements Closeable {
   private long added;
   private long changed;
   private long unchanged;
+  private long leftOut;
 
   /**
    * @param errors takes each error, with its line; a plan with errors must not be written
@@ -125,7 +127,7 @@ final class ImportPlan implements Closeable {
   }
 
   /* Compares a row with the earlier lines, and returns the unique values that are new to it. */
-  private List<Rows.UniqueValue> claim(RowDrafts.Draft draft) throws IOException {
+  private List<Rows.UniqueValue> claim(RowDrafts.Draft draft) {
     InputRow input = draft.input();
     long twin = keys.putIfAbsent(draft.row().key(), input.place.line());
     if (twin != HashFile.ABSENT) {
@@ -134,9 +136,11 @@ final class ImportPlan implements Closeable {
           "field "
               + table.description().keyField()
               + " repeats the primary key "
-              + InputRow.quoted(draft.row().keyText())
+              + Place.quoted(draft.row().keyText())
               + " of line "
               + twin);
+      return List.of();
+    } else if (draft.fate() == RowDrafts.Fate.LEFT_OUT && draft.stored() == null) {
       return List.of();
     }
     List<Rows.UniqueValue> own = new ArrayList<>(draft.row().uniqueValues());
@@ -169,7 +173,10 @@ final class ImportPlan implements Closeable {
   }
 
   private void plan(RowDrafts.Draft draft, Map<String, List<String>> others) throws IOException {
-    if (!draft.isChange()) {
+    if (draft.fate() == RowDrafts.Fate.LEFT_OUT) {
+      leftOut++;
+      return;
+    } else if (draft.fate() == RowDrafts.Fate.UNCHANGED) {
       unchanged++;
       return;
     } else if (draft.stored() == null) {
@@ -178,8 +185,14 @@ final class ImportPlan implements Closeable {
       changed++;
     }
     changes.accept(draft);
+    InputRow input = draft.input();
     RowSpool.Change change =
-        new RowSpool.Change(draft.input().place.line(), draft.bytes(), draft.input().fields);
+        new RowSpool.Change(
+            input.place.line(),
+            draft.bytes(),
+            Objects.requireNonNullElse(input.expireAt, RowSpool.Change.KEPT),
+            draft.expected(),
+            input.fields);
     if (others.isEmpty()) {
       free.add(change);
     } else {
@@ -193,7 +206,7 @@ final class ImportPlan implements Closeable {
   /** Follows the last row, and orders the blocked rows. */
   void finish() throws IOException {
     check();
-    drafts.finish(file, errors);
+    drafts.finish(file, key -> keys.get(key) != HashFile.ABSENT, errors);
     int[][] givers = new int[blockedOffsets.size()][];
     int[] bytes = new int[givers.length];
     long offset = 0;
@@ -229,7 +242,7 @@ final class ImportPlan implements Closeable {
         } else if (keys.get(key) == HashFile.ABSENT) {
           errors.accept(
               new Place(file, row.line())
-                  .describe(duplicate(index, "the stored row " + InputRow.quoted(holder))));
+                  .describe(duplicate(index, "the stored row " + Place.quoted(holder))));
         }
       }
     }
@@ -254,6 +267,10 @@ final class ImportPlan implements Closeable {
 
   long changed() {
     return changed;
+  }
+
+  long leftOut() {
+    return leftOut;
   }
 
   long unchanged() {

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AuditedRun;
+import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.RowText;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
@@ -23,7 +24,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,6 +38,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Each column is a field. An empty cell is null, and a field without a column keeps its"
           + " value. No row is deleted. For the export of a database, add --from.",
+      "Of an export of this table, only the edited rows are written.",
       "All types and unique values are checked before the first write. After an interruption,"
           + " run the command again.",
       "Exit code: 0 done, 1 it failed, 2 the file has errors and nothing was written."
@@ -66,36 +67,35 @@ public final class ImportRowsCommand implements Callable<Integer> {
   public Integer call() {
     errors = 0;
     newRows = 0;
-    if (options.from != null && options.decimal != null) {
-      throw new InvalidInputException(
-          "--decimal cannot be used with --from, because a database writes a decimal point");
-    }
+
     return common.run(this::load);
   }
 
   private int load(RunningMember to, Rows table) {
     TableOptions.checkOpen(table);
     try (Source source = input.open(file)) {
+      if (source.database() != null && options.decimal != null) {
+        throw new InvalidInputException(
+            "--decimal cannot be used with --from "
+                + source.from()
+                + ", which writes a decimal point");
+      }
       Notices notices = new Notices();
-      ReplacedTexts replaced = new ReplacedTexts();
-      Consumer<RowDrafts.Draft> changes = replaced::add;
-      try (RowDrafts drafts = new RowDrafts(table, to.maxValueBytes(), notices);
+      try (RowDrafts drafts = new RowDrafts(to, table, source, options, notices);
           ImportPlan plan =
-              new ImportPlan(
-                  table, source.name(), drafts, this::report, changes.andThen(this::preview))) {
+              new ImportPlan(table, source.name(), drafts, this::report, this::preview)) {
         source.read(
             "checking",
             new RowReader(
                 table.description(), source, options, to.maxValueBytes(), notices, plan::add));
         plan.finish();
         notices.sentences(source.name(), "the table's fields").forEach(this::say);
-        if (errors == 0) {
-          replaced.sentences(isDryRun).forEach(this::say);
-        }
-        if (plan.added() > 0 && TableOptions.hasExpiringRows(to, table)) {
+        if (drafts.newWithoutExpiry() > 0 && TableOptions.hasExpiringRows(to, table)) {
           say(
-              "rows of this table expire, but files hold no expiries: "
-                  + Shown.count(plan.added(), "new row")
+              "rows of this table expire, but the file has no column "
+                  + RowBase.EXPIRY_COLUMN
+                  + ": "
+                  + Shown.count(drafts.newWithoutExpiry(), "new row")
                   + " will never expire");
         }
         if (errors == 0 && !isDryRun && plan.added() + plan.changed() > 0) {
@@ -123,7 +123,12 @@ public final class ImportRowsCommand implements Callable<Integer> {
       return;
     }
     Map<String, Object> fields = draft.row().fields();
-    String row = " row " + draft.row().keyText() + ": ";
+    Long expireAt = draft.input().expireAt;
+    String expiry =
+        expireAt == null || (expireAt == 0 && stored == null)
+            ? ""
+            : " (" + Expiries.describe(expireAt).orElse("never expires") + ")";
+    String row = " row " + draft.row().keyText() + expiry + ": ";
     common
         .terminal()
         .print(
@@ -147,7 +152,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
     CommandEvent event = TableOptions.event("import-rows", table).with("file", source);
     try (AuditedRun audit = new AuditedRun(to, event, before);
         Progress progress = new Progress("importing", "rows", plan.added() + plan.changed())) {
-      RowLoading loading = new RowLoading(to.kv(), table, source, progress);
+      RowLoading loading = new RowLoading(to, table, source, progress);
       try {
         plan.forEach(loading::add);
         loading.finish();
@@ -174,6 +179,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
                   .with("added", plan.added())
                   .with("changed", plan.changed())
                   .with("unchanged", plan.unchanged())
+                  .with("left_out", plan.leftOut())
                   .with("errors", errors)
                   .with("written", errors == 0 && !isDryRun)
                   .toString());
@@ -191,7 +197,8 @@ public final class ImportRowsCommand implements Callable<Integer> {
               + plan.changed()
               + " changed and "
               + plan.unchanged()
-              + " unchanged rows");
+              + " unchanged rows"
+              + (plan.leftOut() == 0 ? "" : "; " + plan.leftOut() + " left out"));
     }
   }
 }

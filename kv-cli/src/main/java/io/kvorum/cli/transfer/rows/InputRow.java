@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.internal.tools.FieldException;
@@ -20,21 +17,19 @@ final class InputRow {
   /**
    * A cell as the file spells it.
    *
-   * @param isGuarded whether it had the apostrophe of an export, which no spreadsheet converts
    * @param confirmation the step that marks it as text; null if the file has marked it, so that no
    *     spreadsheet has retyped it
    */
-  record Cell(String text, boolean isQuoted, boolean isGuarded, @Nullable String confirmation) {
-    boolean isRetypable() {
-      return confirmation != null;
-    }
-  }
+  record Cell(String text, boolean isQuoted, @Nullable String confirmation) {}
 
   final Place place;
   final Map<String, Object> fields = new LinkedHashMap<>();
 
-  /** The columns of the file; none in JSON. */
-  final Collection<Column> columns;
+  /** What the export saw; null if the file does not tell. */
+  @Nullable RowBase base;
+
+  /** The expiry timestamp, or 0 for never; null keeps that of the stored row. */
+  @Nullable Long expireAt;
 
   /** The cells of a CSV file or a workbook. */
   final Map<Column, Cell> cells = new LinkedHashMap<>();
@@ -45,8 +40,7 @@ final class InputRow {
   /** The first error of each subject, which is usually a field. */
   private final Map<String, String> errors = new LinkedHashMap<>();
 
-  InputRow(Place place, Collection<Column> columns) {
-    this.columns = columns;
+  InputRow(Place place) {
     this.place = place;
   }
 
@@ -61,22 +55,17 @@ final class InputRow {
   /**
    * @param reason follows the word "which"
    */
-  void refuse(Column column, Object value, @Nullable String reason) {
+  void refuse(Object column, Object value, @Nullable String reason) {
     refuse(column.toString(), refusal(column, value, reason));
   }
 
-  static String refusal(Column column, Object value, @Nullable String reason) {
+  static String refusal(Object column, Object value, @Nullable String reason) {
     return String.valueOf(
-        new FieldException(column.toString(), "is " + quoted(value) + ", which " + reason)
+        new FieldException(column.toString(), "is " + Place.quoted(value) + ", which " + reason)
             .getMessage());
   }
 
   Collection<String> errors() {
     return errors.values();
-  }
-
-  /** A value for a message: short, and without control characters. */
-  static String quoted(@Nullable Object value) {
-    return KeyText.of(String.valueOf(value).getBytes(UTF_8));
   }
 }

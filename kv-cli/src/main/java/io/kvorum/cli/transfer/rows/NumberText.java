@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the numbers of one file, with a decimal point or comma and with grouped digits. It refuses
- * to guess: 1,234 needs an option or an earlier number that shows the mark. One thread.
+ * to guess: 1,234 needs an option, or another number in the file that shows the mark. One thread.
  */
 final class NumberText {
 
@@ -20,7 +20,7 @@ final class NumberText {
   private static final Pattern ZERO_FRACTION = Pattern.compile("\\.0+$");
   private static final Pattern GROUPING = Pattern.compile("[^-\\d]");
   private static final Pattern DIGITS = Pattern.compile("[-+]?\\d+");
-  private static final Pattern SCIENTIFIC = Pattern.compile("-?\\d([.,]\\d{1,14})?E\\+\\d{2,3}");
+  private static final Pattern SCIENTIFIC = Pattern.compile("-?\\d([.,]\\d{1,14})?E[-+]\\d{2,3}");
 
   enum Mark {
     POINT('.', ','),
@@ -54,16 +54,18 @@ final class NumberText {
     }
   }
 
+  private final Convention<Mark> mark;
   private final boolean expectsPoint;
-  private @Nullable Mark mark;
+
+  /** Also counts each point that was only expected, which proves nothing for other cells. */
+  private final Convention<Mark> assumed = new Convention<>(null, () -> {});
 
   /**
-   * @param mark null to take it from the file
-   * @param expectsPoint whether 1.234 has a decimal point unless the file shows otherwise
+   * @param expectsPoint whether the fraction 1.234 has a decimal point, as in an export
    */
-  NumberText(@Nullable Mark mark, boolean expectsPoint) {
+  NumberText(Convention<Mark> mark, boolean expectsPoint) {
     this.mark = mark;
-    this.expectsPoint = expectsPoint;
+    this.expectsPoint = expectsPoint && mark.named() == null;
   }
 
   /**
@@ -72,6 +74,20 @@ final class NumberText {
    * @throws IllegalArgumentException with the reason, if its value is in doubt
    */
   String read(String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "inf", "+inf" -> "Infinity";
+      case "-inf" -> "-Infinity";
+      case "nan" -> "NaN";
+      default -> read(text, expectsPoint);
+    };
+  }
+
+  /** As {@link #read}, for a field without a fraction: 5.0 is 5, and 1.000 is in doubt. */
+  String readWhole(String text) {
+    return withoutZeroFraction(read(text, false));
+  }
+
+  private String read(String text, boolean expectsPoint) {
     String signed = text.replace('\u2212', '-');
     if (DIGITS.matcher(signed).matches()) {
       return signed;
@@ -80,35 +96,32 @@ final class NumberText {
     String withComma = Mark.COMMA.read(signed);
     if (Objects.equals(withPoint, withComma)) {
       return withPoint == null ? text : withPoint;
-    } else if (mark == null) {
-      boolean isUsual = expectsPoint && signed.contains(".");
-      if (withPoint != null && withComma != null && !isUsual) {
-        throw new IllegalArgumentException(
-            "is ambiguous: it can be "
-                + withPoint
-                + " or "
-                + withComma
-                + "; add --decimal point or --decimal comma");
-      }
-      mark = withPoint == null ? Mark.COMMA : Mark.POINT;
+    } else if (withPoint == null || withComma == null) {
+      Mark own = withPoint == null ? Mark.COMMA : Mark.POINT;
+      checkFits(mark.admits(own) && assumed.admits(own));
+      return Objects.requireNonNullElse(withPoint, withComma);
+    } else if (expectsPoint && signed.contains(".")) {
+      checkFits(assumed.admits(Mark.POINT));
+      return withPoint;
     }
-    String number = mark == Mark.POINT ? withPoint : withComma;
-    if (number == null) {
+    Mark ofFile = mark.get();
+    if (ofFile == null) {
       throw new IllegalArgumentException(
-          "does not match the decimal "
-              + mark
-              + " used in this file; correct the number,"
-              + " or set --decimal");
+          "is ambiguous: it can be "
+              + withPoint
+              + " or "
+              + withComma
+              + "; add --decimal point or --decimal comma");
     }
-    return number;
+    return ofFile == Mark.POINT ? withPoint : withComma;
   }
 
-  /** As {@link #read}, for a field without a fraction: 5.0 is 5, and 1.000 is in doubt. */
-  String readWhole(String text) {
-    if (DIGITS.matcher(text).matches()) {
-      return text;
+  private static void checkFits(boolean fits) {
+    if (!fits) {
+      throw new IllegalArgumentException(
+          "has another decimal mark than --decimal or the rest of the file; write all numbers with"
+              + " one mark");
     }
-    return withoutZeroFraction((mark == null ? new NumberText(null, false) : this).read(text));
   }
 
   static String withoutZeroFraction(String number) {

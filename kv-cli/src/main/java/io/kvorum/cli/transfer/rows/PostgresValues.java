@@ -40,6 +40,7 @@ final class PostgresValues {
   private static final Instant LAST_TIME = Instant.parse("+294276-12-31T23:59:59.999999499Z");
   private static final int MAX_OFFSET_SECONDS = 16 * 3600 - 1;
   private static final int MAX_WHOLE_DIGITS = 131_072;
+  private static final int MAX_EXPONENT = Integer.MAX_VALUE / 2;
   private static final int MAX_FRACTION_DIGITS = 16_383;
   private static final Duration MAX_INTERVAL_TIME =
       Duration.ofNanos(1000).multipliedBy(Long.MAX_VALUE);
@@ -71,7 +72,7 @@ final class PostgresValues {
    */
   String write(Object value) {
     if (type.equals("record") || type.startsWith("Map<")) {
-      checkTexts(value);
+      checkJson(value);
       return Json.text(value);
     }
     return value instanceof List<?> list
@@ -95,13 +96,13 @@ final class PostgresValues {
     String text = value.toString();
     return switch (type) {
       case "String" -> {
-        checkTexts(text);
+        checkJson(text);
         yield text;
       }
       case "byte[]" -> "\\x" + HexFormat.of().formatHex(Base64.getDecoder().decode(text));
       case "BigDecimal", "BigInteger" -> numeric(text);
       case "LocalDate" -> date(LocalDate.parse(text));
-      case "LocalTime" -> time(LocalTime.parse(text));
+      case "LocalTime" -> timeOfDay(LocalTime.parse(text));
       case "OffsetTime" -> time(OffsetTime.parse(text));
       case "LocalDateTime" -> timestamp(LocalDateTime.parse(text));
       case "Instant" -> timestamp(Instant.parse(text), ZoneOffset.UTC);
@@ -112,21 +113,27 @@ final class PostgresValues {
     };
   }
 
-  private static void checkTexts(@Nullable Object tree) {
+  private static void checkJson(@Nullable Object tree) {
     if (tree instanceof String text && text.indexOf('\0') >= 0) {
       throw new IllegalArgumentException("has a text with a zero character");
+    } else if (tree instanceof Json.Numeral number) {
+      String unused = numeric(number.text());
     } else if (tree instanceof List<?> list) {
-      list.forEach(PostgresValues::checkTexts);
+      list.forEach(PostgresValues::checkJson);
     } else if (tree instanceof Map<?, ?> map) {
-      map.keySet().forEach(PostgresValues::checkTexts);
-      map.values().forEach(PostgresValues::checkTexts);
+      map.keySet().forEach(PostgresValues::checkJson);
+      map.values().forEach(PostgresValues::checkJson);
     }
   }
 
   private static String numeric(String text) {
     BigDecimal number = new BigDecimal(text);
     long wholeDigits = number.signum() == 0 ? 0 : (long) number.precision() - number.scale();
-    checkRange(wholeDigits <= MAX_WHOLE_DIGITS && number.scale() <= MAX_FRACTION_DIGITS, "numeric");
+    checkRange(
+        wholeDigits <= MAX_WHOLE_DIGITS
+            && number.scale() > -MAX_EXPONENT
+            && number.scale() <= MAX_FRACTION_DIGITS,
+        "numeric");
     return text;
   }
 
@@ -139,6 +146,14 @@ final class PostgresValues {
     return date.getYear() < 1 ? " BC" : "";
   }
 
+  /* PostgreSQL would round the last moments of a day to 24:00:00, which no LocalTime is. */
+  private String timeOfDay(LocalTime time) {
+    String text = time(time);
+    return time.isAfter(LAST_TIME.atOffset(ZoneOffset.UTC).toLocalTime())
+        ? "23:59:59.999999"
+        : text;
+  }
+
   private String time(LocalTime time) {
     noteFraction(time.get(ChronoField.NANO_OF_SECOND));
     return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
@@ -146,7 +161,7 @@ final class PostgresValues {
 
   private String time(OffsetTime time) {
     checkRange(fits(time.getOffset()), "timetz");
-    return time(time.toLocalTime()) + offset(time.getOffset());
+    return timeOfDay(time.toLocalTime()) + offset(time.getOffset());
   }
 
   private String timestamp(LocalDateTime time) {

@@ -1,11 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.CodecException;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.PageLimit;
+import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Origin;
+import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.cli.transfer.format.Reading;
+import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
@@ -23,32 +33,68 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Checks rows of a file against the table's types, and against the rows that they replace. */
+/**
+ * Checks rows of a file against the table's types, and against the rows that they replace. A row
+ * with a {@link RowBase} is written only if the file has edited it, and nobody else has.
+ */
 final class RowDrafts implements Closeable {
+
+  /** What becomes of a row. */
+  enum Fate {
+    WRITTEN,
+    UNCHANGED,
+    /** It has expired, or only the stored row has changed since the export. */
+    LEFT_OUT
+  }
 
   /**
    * A row with valid fields.
    *
+   * @param row the stored row if the file's is left out
    * @param stored null for a new row
-   * @param bytes about how long its stored and its new value are
+   * @param expected the {@link RowBase#digest} that the write must find; 0 for any
    */
-  record Draft(
-      InputRow input, Rows.Row row, Rows.@Nullable Row stored, boolean isChange, int bytes) {}
+  record Draft(InputRow input, Rows.Row row, Rows.@Nullable Row stored, Fate fate, long expected) {
+    /** About how long its stored and its new value are. */
+    int bytes() {
+      return row.bytes() + (stored == null ? 0 : stored.bytes());
+    }
+  }
 
+  private record Stored(Rows.@Nullable Row row, long expireAt) {}
+
+  private final ReplicatedKv kv;
   private final Rows table;
+  private final RowOptions options;
+  private final boolean isOfSpreadsheet;
+  private final Notices notices;
   private final boolean isFirstLoad;
   private final int maxValueBytes;
-  private final RetypedCells retypedCells;
-  private final RetypedKeys retypedKeys;
+  private final long now;
+  private final ConvertedKeys convertedKeys;
+  private boolean hasEdits;
+  private long outdated;
+  private long newWithoutExpiry;
 
-  RowDrafts(Rows table, int maxValueBytes, Notices notices) throws IOException {
+  RowDrafts(RunningMember to, Rows table, Source source, RowOptions options, Notices notices)
+      throws IOException {
+    this.kv = to.kv();
     this.table = table;
+    this.options = options;
+    this.isOfSpreadsheet = source.from() == Origin.SPREADSHEET;
+    this.notices = notices;
     isFirstLoad = table.list().pageWithin(null, PageLimit.of(1)).items().isEmpty();
-    this.maxValueBytes = maxValueBytes;
-    retypedCells = new RetypedCells(notices);
-    retypedKeys = new RetypedKeys(table, notices);
+    maxValueBytes = to.maxValueBytes();
+    now = to.millis();
+    convertedKeys = new ConvertedKeys(table);
+  }
+
+  /** How many new rows come from a file that does not tell when they expire. */
+  long newWithoutExpiry() {
+    return newWithoutExpiry;
   }
 
   /**
@@ -79,46 +125,115 @@ final class RowDrafts implements Closeable {
     }
     Iterator<InputRow> inputs = keys.keySet().iterator();
     for (List<byte[]> rest = List.copyOf(keys.values()); !rest.isEmpty(); ) {
-      List<Rows.@Nullable Row> page =
-          isFirstLoad ? Collections.nCopies(rest.size(), null) : table.leading(rest);
+      List<Stored> page =
+          isFirstLoad ? Collections.nCopies(rest.size(), new Stored(null, 0)) : leading(rest);
       List<Draft> drafts = new ArrayList<>();
-      for (Rows.Row stored : page) {
+      for (Stored stored : page) {
         InputRow row = inputs.next();
         try {
-          check(row, stored).ifPresent(drafts::add);
+          check(row, requireNonNull(keys.get(row)), stored.row(), stored.expireAt())
+              .ifPresent(drafts::add);
         } catch (CodecException e) {
           row.refuse(
               "", "the stored row is damaged; remove it with kv tables delete: " + e.getMessage());
         }
-        retypedKeys.add(row, stored);
       }
       pages.accept(drafts);
       rest = rest.subList(page.size(), rest.size());
     }
   }
 
-  private Optional<Draft> check(InputRow input, Rows.@Nullable Row stored) throws IOException {
+  private List<Stored> leading(List<byte[]> keys) {
+    return kv.transact(
+        tx ->
+            table.leading(tx, keys).stream()
+                .map(row -> new Stored(row, row == null ? 0 : tx.expireAt(row.storeKey())))
+                .toList());
+  }
+
+  private Optional<Draft> check(
+      InputRow input, byte[] key, Rows.@Nullable Row stored, long storedExpiry) throws IOException {
     Map<String, Object> old = stored == null ? Map.of() : stored.fields();
     for (Column blank : input.blankRecords) {
       if (blank.get(input.fields) instanceof Map<?, ?> given && isBlank(given, blank.get(old))) {
         blank.set(input.fields, null);
       }
     }
-    retypedCells.check(input, old);
+    RowBase base = ownBase(input, key, stored);
+    Long given = input.expireAt;
+    boolean editsExpiry = given != null && (base == null || !base.hasExpiry(given));
+    if (stored != null
+        && given != null
+        && (!editsExpiry || LogTime.millisOf(given) == LogTime.millisOf(storedExpiry))) {
+      input.expireAt = null;
+    }
+    boolean isOutdated =
+        base != null && (!base.hasFields(stored) || (editsExpiry && !base.hasExpiry(storedExpiry)));
+    boolean isOver = input.expireAt != null && Expiries.isOver(input.expireAt, now);
+    if (isOutdated || isOver) {
+      Rows.Row row = draft(input, stored);
+      if (row == null) {
+        return Optional.empty();
+      } else if (isOver || (!editsExpiry && requireNonNull(base).hasFields(row))) {
+        outdated += isOver ? 0 : 1;
+        notices.add(
+            input.place,
+            isOver
+                ? "left out, because the row has expired"
+                : "left out, because only the stored row has changed since the export");
+        return Optional.of(
+            new Draft(input, stored == null ? row : stored, stored, Fate.LEFT_OUT, 0));
+      }
+    }
+    ConvertedCells.check(input, old, isOfSpreadsheet || input.base != null);
     Rows.Row row = draft(input, stored);
     if (row == null) {
       return Optional.empty();
     }
+    boolean isChange = stored == null || input.expireAt != null || !row.fields().equals(old);
+    hasEdits |= isChange || isOutdated || base == null;
     if (row.bytes() > maxValueBytes) {
       input.refuse("", "the row has " + row.bytes() + " bytes; " + Reading.limit(maxValueBytes));
+    } else if (isChange && isOutdated && !options.overwrites) {
+      input.refuse(
+          "",
+          "the row "
+              + Place.quoted(row.keyText())
+              + " was edited in the file, and "
+              + (stored == null ? "deleted from" : "changed in")
+              + " the table since the export; edit a new export, or add --overwrite");
+    } else if (stored == null) {
+      checkNew(input, row);
     }
+    long expected = base == null || options.overwrites ? 0 : RowBase.digest(stored);
     return Optional.of(
-        new Draft(
-            input,
-            row,
-            stored,
-            stored == null || !row.fields().equals(old),
-            row.bytes() + (stored == null ? 0 : stored.bytes())));
+        new Draft(input, row, stored, isChange ? Fate.WRITTEN : Fate.UNCHANGED, expected));
+  }
+
+  /* Null in a load of an empty or another table, and for a copy of a row under a new key. */
+  private @Nullable RowBase ownBase(InputRow input, byte[] key, Rows.@Nullable Row stored) {
+    RowBase base = input.base;
+    return base == null
+            || options.ignoresBase
+            || isFirstLoad
+            || !base.isOf(table)
+            || (stored == null && !base.hasKey(key))
+        ? null
+        : base;
+  }
+
+  private void checkNew(InputRow input, Rows.Row row) throws IOException {
+    RowBase base = input.base;
+    if (base != null && !options.ignoresBase && !base.hasFields(row)) {
+      boolean isCopy = !base.hasKey(row.key());
+      String keyField = table.description().keyField();
+      ConvertedCells.checkWithoutOriginal(
+          input, column -> isCopy == column.path().get(0).name().equals(keyField));
+    }
+    if (!isFirstLoad && input.errors().isEmpty()) {
+      convertedKeys.add(input);
+    }
+    newWithoutExpiry += input.expireAt == null ? 1 : 0;
   }
 
   /* Empty cells remove a record, unless it has a value in a field that the file leaves out. */
@@ -129,16 +244,20 @@ final class RowDrafts implements Closeable {
   }
 
   /** Follows the last row, and reports the errors that only the whole file shows. */
-  void finish(String file, Consumer<String> errors) throws IOException {
-    retypedCells.finish(file, errors);
-    retypedKeys.finish(file, errors);
+  void finish(String file, Predicate<byte[]> isInFile, Consumer<String> errors) throws IOException {
+    convertedKeys.finish(isInFile, errors);
+    if (outdated > 0 && !hasEdits) { // a restore, or the rest of an interrupted load
+      errors.accept(
+          file
+              + " is an export without edits, and the table has changed or lacks "
+              + Shown.count(outdated, "row")
+              + " of it; add --ignore-base to write them as they were exported");
+    }
   }
 
   @Override
   public void close() throws IOException {
-    try (retypedCells) {
-      retypedKeys.close();
-    }
+    convertedKeys.close();
   }
 
   /* The table stops at the first wrong field. A valid stand-in lets it go on to the next. */

@@ -4,14 +4,19 @@ package io.kvorum.cli.transfer.rows;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.StepLoop;
+import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Place;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.internal.table.RowStore.Expiry;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,6 +30,7 @@ final class RowLoading {
   private static final int MAX_OPERATIONS = 20_000;
   private static final int MAX_BYTES = 1 << 20;
 
+  private final RunningMember to;
   private final StepLoop loop;
   private final Rows table;
   private final String file;
@@ -33,9 +39,10 @@ final class RowLoading {
   private long batchBytes;
   private long written;
 
-  RowLoading(ReplicatedKv kv, Rows table, String file, Progress progress) {
+  RowLoading(RunningMember to, Rows table, String file, Progress progress) {
+    this.to = to;
     this.loop =
-        new StepLoop(kv, "the import into " + table.description(), BATCH_ROWS, BATCH_BYTES)
+        new StepLoop(to.kv(), "the import into " + table.description(), BATCH_ROWS, BATCH_BYTES)
             .halvingAfter(
                 e ->
                     e instanceof ConflictException
@@ -82,12 +89,17 @@ final class RowLoading {
   /* The loop halves a step that one of its rows has failed, which finds the line at fault. */
   private int write(List<List<RowSpool.Change>> groups) {
     try {
+      long now = to.millis();
       List<List<RowSpool.Change>> done =
           loop.commit(
               (tx, step) -> {
                 List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
+                List<RowSpool.Change> rows = part.stream().flatMap(List::stream).toList();
+                checkUnchanged(tx, rows.stream().filter(row -> row.expected() != 0).toList());
                 table.putAll(
-                    tx, part.stream().flatMap(List::stream).map(RowSpool.Change::fields).toList());
+                    tx,
+                    rows.stream().map(RowSpool.Change::fields).toList(),
+                    i -> expiry(rows.get(i).expireAt(), now));
                 return part;
               });
       written += done.stream().mapToInt(List::size).sum();
@@ -103,6 +115,30 @@ final class RowLoading {
                   .describe(String.valueOf(e.getMessage()))),
           e);
     }
+  }
+
+  /* The service may have written since the check. */
+  private void checkUnchanged(Transaction tx, List<RowSpool.Change> rows) {
+    List<byte[]> keys = rows.stream().map(row -> table.keyOf(row.fields())).toList();
+    for (int done = 0; done < rows.size(); ) {
+      for (Rows.Row stored : table.leading(tx, keys.subList(done, keys.size()))) {
+        RowSpool.Change row = rows.get(done++);
+        if (RowBase.digest(stored) != row.expected()) {
+          throw new KvException(
+              new Place(file, row.line()).describe("the stored row has changed during the import"));
+        }
+      }
+    }
+  }
+
+  /* A replica refuses a timestamp that is long over, or very far ahead. */
+  private static Expiry expiry(long expireAt, long now) {
+    if (expireAt == RowSpool.Change.KEPT) {
+      return Expiry.KEPT;
+    }
+    return Expiries.isOver(expireAt, now) || Expiries.isFar(expireAt, now)
+        ? Expiry.after(Duration.ofMillis(Math.max(1, LogTime.millisOf(expireAt) - now)))
+        : Expiry.at(expireAt);
   }
 
   private static long bytesOf(List<RowSpool.Change> group) {

@@ -5,15 +5,8 @@ import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that settle what a file of rows leaves in doubt. */
+/** The options that settle what a file of rows leaves open. */
 final class RowOptions {
-
-  @Option(
-      names = "--from",
-      paramLabel = "DATABASE",
-      description =
-          "postgres, mysql or sqlite: read nulls, escapes, bytes and arrays as it writes them")
-  @Nullable Database from;
 
   @Option(
       names = "--decimal",
@@ -35,4 +28,14 @@ final class RowOptions {
 
   @Option(names = "--ignore-unknown", description = "skip columns that are not fields of the table")
   boolean ignoresUnknown;
+
+  @Option(
+      names = "--overwrite",
+      description = "write an edited row even if the stored one has changed since the export")
+  boolean overwrites;
+
+  @Option(
+      names = "--ignore-base",
+      description = "write all rows of an export, edited or not, as in a restore")
+  boolean ignoresBase;
 }

@@ -8,6 +8,7 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.CsvFile;
 import io.kvorum.cli.transfer.format.FileFormat;
+import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.cli.transfer.format.SheetWriter;
 import io.kvorum.cli.transfer.format.SpreadsheetCell;
 import io.kvorum.cli.transfer.format.Target;
@@ -18,12 +19,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.Writer;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.commons.csv.CSVPrinter;
 import org.dhatim.fastexcel.Worksheet;
 import org.jspecify.annotations.Nullable;
@@ -31,23 +31,30 @@ import org.jspecify.annotations.Nullable;
 /** Lays the rows of a table out in a file, with one column for each field. One thread. */
 interface RowOutput {
 
-  void add(Rows.Row row) throws IOException;
+  /**
+   * Adds a row.
+   *
+   * @param extra the cells that follow the fields; an empty one is null
+   */
+  void add(Rows.Row row, List<String> extra) throws IOException;
 
   /** Follows the last row, and returns what a user of the file should know. */
   List<String> finish() throws IOException;
 
-  static RowOutput of(FileFormat format, Description table, OutputStream out) throws IOException {
+  static RowOutput of(FileFormat format, Description table, List<String> extra, OutputStream out)
+      throws IOException {
     List<Column> columns =
         table.fields().stream().map(field -> new Column(List.of(field))).toList();
-    List<String> header = columns.stream().map(Column::toString).toList();
+    List<String> header =
+        Stream.concat(columns.stream().map(Column::toString), extra.stream()).toList();
     String key = requireNonNull(table.keyField());
     return switch (format) {
-      case JSON -> new Lines(Target.text(out));
+      case JSON -> new Lines(Target.text(out), extra);
       case CSV, TSV -> {
         StringBuilder lines = new StringBuilder();
         CSVPrinter printer = CsvFile.printer(lines, format == FileFormat.CSV ? ',' : '\t');
         printer.printRecord(header.stream().map(SpreadsheetCell::guarded).toList());
-        yield new Csv(printer, lines, Target.text(out), key, columns, new LinkedHashSet<>());
+        yield new Csv(printer, lines, Target.text(out), key, columns);
       }
       case XLSX -> new Sheet(new SheetWriter(out, "rows", header), key, columns);
     };
@@ -62,10 +69,14 @@ interface RowOutput {
         : Objects.toString(value, "");
   }
 
-  record Lines(Writer out) implements RowOutput {
+  record Lines(Writer out, List<String> extraNames) implements RowOutput {
     @Override
-    public void add(Rows.Row row) throws IOException {
-      out.write(Shown.json(Json.text(row.fields())));
+    public void add(Rows.Row row, List<String> extra) throws IOException {
+      Map<String, @Nullable Object> fields = new LinkedHashMap<>(row.fields());
+      for (int i = 0; i < extra.size(); i++) {
+        fields.put(extraNames.get(i), extra.get(i).isEmpty() ? null : extra.get(i));
+      }
+      out.write(Shown.json(Json.text(fields)));
       out.write('\n');
     }
 
@@ -80,60 +91,34 @@ interface RowOutput {
    * Separated values.
    *
    * @param lines collects the printer's many short writes
-   * @param fragile the fields with a value that a spreadsheet would change
    */
-  record Csv(
-      CSVPrinter printer,
-      StringBuilder lines,
-      Writer out,
-      String key,
-      List<Column> columns,
-      Set<String> fragile)
+  record Csv(CSVPrinter printer, StringBuilder lines, Writer out, String key, List<Column> columns)
       implements RowOutput {
 
-    private static final Pattern RETYPED =
-        Pattern.compile(
-            "0\\d+|-?\\d{12,}|-?\\d+([-.,/:eE]-?\\d+){1,2}|[-\\dT:]+\\.\\d{4,}|(?i:true|false)");
-
     @Override
-    public void add(Rows.Row row) throws IOException {
+    public void add(Rows.Row row, List<String> extra) throws IOException {
       Map<String, Object> fields = row.fields();
       for (Column column : columns) {
         Object value = column.get(fields);
         String cell = cell(key, column, value);
-        if (mayBeRetyped(cell)
-            && !fragile.contains(column.field().name())
-            && column.isRetypable()
-            && RETYPED.matcher(cell).matches()) {
-          fragile.add(column.field().name());
-        }
+
         printer.print(value instanceof Json.Numeral ? cell : SpreadsheetCell.guarded(cell));
       }
-      printer.println();
+      printer.printRecord(extra);
       out.append(lines);
       lines.setLength(0);
-    }
-
-    /* Spares most texts the pattern. */
-    private static boolean mayBeRetyped(String cell) {
-      return !cell.isEmpty() && "0123456789-:tTfF".indexOf(cell.charAt(0)) >= 0;
     }
 
     @Override
     public List<String> finish() throws IOException {
       out.append(lines).flush();
-      return fragile.isEmpty()
-          ? List.of()
-          : List.of(
-              "a spreadsheet may change values of "
-                  + String.join(", ", fragile)
-                  + " in this file, such as 007 to 7, or 1.085 to 1085; for a spreadsheet, export .xlsx");
+      return List.of();
     }
   }
 
   record Sheet(SheetWriter out, String key, List<Column> columns) implements RowOutput {
     @Override
-    public void add(Rows.Row row) throws IOException {
+    public void add(Rows.Row row, List<String> extra) throws IOException {
       if (out.rows() == Worksheet.MAX_ROWS) {
         throw new InvalidInputException(
             "too many rows to export: a sheet holds only "
@@ -149,11 +134,12 @@ interface RowOutput {
               "field "
                   + Shown.text(column.toString())
                   + " of row "
-                  + InputRow.quoted(row.keyText())
+                  + Place.quoted(row.keyText())
                   + " is too long for a cell; export CSV or JSON lines");
         }
         cells.add(cell);
       }
+      cells.addAll(extra);
       out.row(cells);
     }
 

@@ -10,17 +10,18 @@ import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Column;
+import io.kvorum.cli.transfer.format.CsvCells;
 import io.kvorum.cli.transfer.format.CsvFile;
 import io.kvorum.cli.transfer.format.CsvHeader;
 import io.kvorum.cli.transfer.format.CsvRows;
 import io.kvorum.cli.transfer.format.JsonLines;
 import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Origin;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.cli.transfer.format.Reading;
 import io.kvorum.cli.transfer.format.SheetBody;
 import io.kvorum.cli.transfer.format.SheetRows;
 import io.kvorum.cli.transfer.format.Source;
-import io.kvorum.cli.transfer.format.SpreadsheetCell;
 import io.kvorum.cli.transfer.format.XlsxArchive;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
@@ -31,8 +32,10 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -48,8 +51,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class RowReader implements Source.Content {
 
-  /** Characters of a row beside its fields, such as those of ignored columns. */
-  private static final int ROOM_BESIDE = 1 << 20;
+  /** Characters that any row may have, such as in ignored columns. */
+  private static final int MIN_ROW_CHARS = 1 << 20;
+
+  /** Characters by which a file may spell a row longer than it is stored. */
+  private static final int SPELLING_CHARS = 1 << 12;
+
+  private static final String HEX_OR_BASE64 = "bytes in hex or in Base64";
 
   private final Description table;
   private final KeyColumns key;
@@ -58,12 +66,19 @@ final class RowReader implements Source.Content {
   private final RowOptions options;
   private final int maxValueBytes;
   private final Notices notices;
+  private final @Nullable Origin database;
+  private final int maxRowChars;
+  private final Convention<NumberText.Mark> marks;
+  private final Convention<TimeText.Order> orders;
   private final Consumer<InputRow> visitor;
+  private boolean isSurveyed;
 
   // Of the header, or of the last JSON object.
   private List<String> names = List.of();
   private final Map<Integer, Column> columns = new TreeMap<>();
   private List<Column> splitRecords = List.of();
+  private int baseAt = -1;
+  private int expiryAt = -1;
 
   RowReader(
       Description table,
@@ -72,6 +87,20 @@ final class RowReader implements Source.Content {
       int maxValueBytes,
       Notices notices,
       Consumer<InputRow> visitor) {
+    this(table, source, options, maxValueBytes, notices, visitor, null);
+  }
+
+  /**
+   * @param surveyed the reader whose conventions this one finds out
+   */
+  private RowReader(
+      Description table,
+      Source source,
+      RowOptions options,
+      int maxValueBytes,
+      Notices notices,
+      Consumer<InputRow> visitor,
+      @Nullable RowReader surveyed) {
     this.table = table;
     this.key = new KeyColumns(table);
     this.source = source;
@@ -80,116 +109,159 @@ final class RowReader implements Source.Content {
     this.maxValueBytes = maxValueBytes;
     this.notices = notices;
     this.visitor = visitor;
+    database = source.database();
+    // A database writes bytes in hex, and escapes.
+    maxRowChars =
+        Math.max(MIN_ROW_CHARS, (database == null ? 1 : 2) * maxValueBytes + SPELLING_CHARS);
+    marks = surveyed == null ? new Convention<>(options.decimal, this::survey) : surveyed.marks;
+    orders = surveyed == null ? new Convention<>(options.dateOrder, this::survey) : surveyed.orders;
+  }
+
+  /* A later row may settle a number or a date, so the file is read ahead once. */
+  private void survey() {
+    if (!isSurveyed) {
+      isSurveyed = true;
+      source.read(
+          "reading ahead",
+          new RowReader(table, source, options, maxValueBytes, new Notices(), row -> {}, this));
+    }
   }
 
   @Override
-  public void readCsv(BufferedReader text) throws IOException {
+  public void readCsv(Source source, BufferedReader text) throws IOException {
     Predicate<List<String>> isHeader =
         headerTest(test -> CsvHeader.locate(source.text(), file, new Notices(), test).isPresent());
     CsvHeader.Line header =
         CsvHeader.locate(text, file, notices, isHeader).orElseThrow(this::noHeader);
     useHeader(header.place(), header.names());
-    Place first = new Place(file, header.place().line() + 1);
-    CsvRows.Limit limit =
-        new CsvRows.Limit(2 * maxValueBytes + ROOM_BESIDE, Reading.limit(maxValueBytes));
-    Database from = options.from;
-    if (from == null) {
-      readTyped(header, new CsvRows(text, header.separator(), first, limit));
+    CsvRows.Limit limit = new CsvRows.Limit(maxRowChars, Reading.limit(maxValueBytes));
+    CsvCells cells = CsvCells.of(source, header, baseAt >= 0, text, limit, notices);
+    if (database == null) {
+      readTyped(header, cells);
     } else {
-      DatabaseCells cells = new DatabaseCells(from, source, header, limit, notices);
-      readExported(cells.rows(text, first), cells, values(from));
+      readExported(cells, values(database));
     }
   }
 
-  /* A database writes nothing but rows, each with all its cells. */
-  private void readExported(CsvRows rows, DatabaseCells spelling, DatabaseValues values)
-      throws IOException {
+  private void readExported(CsvCells cells, DatabaseValues values) throws IOException {
     IntStream.range(0, names.size())
         .filter(i -> names.get(i).isBlank())
         .forEach(i -> notices.drop("column " + (i + 1)));
-    for (CsvRows.Row line = rows.next(); line != null; line = rows.next()) {
-      List<CsvRows.Cell> cells = line.cells();
+    for (CsvRows.Row line = cells.next(); line != null; line = cells.next()) {
       Place place = line.place();
-      if (cells.size() != names.size()) {
-        if (cells.size() == 1 && cells.get(0).text().isEmpty()) {
-          continue;
-        }
-        throw place.refused(
-            "the line has "
-                + Shown.count(cells.size(), "cell")
-                + ", but the header has "
-                + names.size()
-                + "; check that the file is complete, and that "
-                + options.from
-                + " wrote it in a form that keeps separators and line breaks within texts");
-      } else if (!rows.hasLineEnd()) {
-        notices.add(place, "the last line has no line end; check that the file is complete");
-      }
-      if (cells.get(0).text().equals(names.get(0)) && CsvFile.names(line).equals(names)) {
+      if (line.cells().get(0).text().equals(names.get(0)) && CsvFile.names(line).equals(names)) {
         notices.add(place, "looks like the header, and is taken as a row");
       }
-      InputRow row = new InputRow(place, columns.values());
-      for (Map.Entry<Integer, Column> each : columns.entrySet()) {
-        Column column = each.getValue();
-        CsvRows.Cell cell = cells.get(each.getKey());
-        try {
-          String text = spelling.text(place, column, cell);
-          set(row, column, text, () -> values.read(place, column, text));
-        } catch (IllegalArgumentException e) {
-          row.refuse(column, cell.text(), e.getMessage());
-        }
-      }
-      end(row);
+      InputRow row = new InputRow(place);
+      readCells(
+          row,
+          line,
+          cells,
+          (column, cell, text) -> {
+            if (text != null && !column.isVerbatim() && !column.elementType().equals("byte[]")) {
+              checkLength(place, 2L * text.length() - SPELLING_CHARS); // before it becomes a tree
+            }
+            return values.read(place, column, text);
+          });
     }
   }
 
-  private void readTyped(CsvHeader.Line header, CsvRows rows) throws IOException {
-    OtherReadings others = new OtherReadings(header, notices);
-    CellValues values =
-        values(header.separator() == ',' || (header.separator() == '\t' && header.isQuoted()));
+  private void readTyped(CsvHeader.Line header, CsvCells cells) throws IOException {
+    char separator = header.separator();
+    CellValues values = values(header.isQuoted() || (baseAt >= 0 && separator != ';'));
     int needed = Collections.max(columns.keySet()) + 1;
-    for (CsvRows.Row line = rows.next(); line != null; line = rows.next()) {
-      List<CsvRows.Cell> cells = line.cells();
+    for (CsvRows.Row line = cells.next(); line != null; line = cells.next()) {
+      int count = line.cells().size();
       InputRow row = begin(line.place(), CsvFile.names(line));
       if (row == null) {
         continue;
       }
-      if (cells.size() < needed
-          || cells.stream().skip(names.size()).anyMatch(cell -> !cell.text().isEmpty())) {
+      if (count < needed
+          || line.cells().stream().skip(names.size()).anyMatch(cell -> !cell.text().isEmpty())) {
         throw row.place.refused(
             "the line has "
-                + cells.size()
+                + count
                 + " cells, but the header has "
                 + names.size()
-                + (cells.size() < needed
+                + (count < needed
                     ? "; complete or delete the line"
                     : "; put a cell that contains the separator in double quotes"));
       }
-      for (int i = 0; i < cells.size(); i++) {
-        Column column = columns.get(i);
-        others.check(row.place, column, cells.get(i));
-        if (column != null) {
-          setText(row, column, cells.get(i), others, values);
-        }
-      }
-      end(row);
+      readCells(
+          row,
+          line,
+          cells,
+          (column, cell, meant) -> {
+            String text = requireNonNull(meant);
+            boolean isGuarded = text.length() < cell.text().length();
+            String confirmation = isGuarded ? null : confirmation(cell, separator);
+            row.cells.put(column, new InputRow.Cell(text, cell.isQuoted(), confirmation));
+            String value = values.ofText(column, text);
+            if (column.isText() && text.isEmpty() && (cell.isQuoted() || separator == '\t')) {
+              cells.checkOrigin("null or the empty text");
+            } else if (column.isText() && value != null && !value.equals(text)) {
+              cells.checkOrigin("a text with quotes, or a string of JSON");
+            } else if (column.isBytes() && isHex(text)) {
+              cells.checkOrigin(HEX_OR_BASE64);
+            } else if (column.isCollection() && text.startsWith("{")) {
+              cells.checkOrigin("an array of PostgreSQL, but not a list of JSON");
+            }
+            return value;
+          });
     }
   }
 
-  private void setText(
-      InputRow row, Column column, CsvRows.Cell cell, OtherReadings others, CellValues values) {
-    if (cell.isTrimmed() && column.isText()) {
-      notices.add(row.place, "trimmed the spaces around a cell; between double quotes they stay");
+  /** Spells the text of a cell as its field expects it. */
+  private interface CsvValues {
+    @Nullable Object read(Column column, CsvRows.Cell cell, @Nullable String text);
+  }
+
+  private void readCells(InputRow row, CsvRows.Row line, CsvCells cells, CsvValues values)
+      throws IOException {
+    for (int i = 0; i < line.cells().size(); i++) {
+      Column column = columns.get(i);
+      CsvRows.Cell cell = line.cells().get(i);
+      try {
+        if (column != null) {
+          boolean isText =
+              column.isText()
+                  || (cell.text().equals("NULL") && column.field().constants().contains("NULL"));
+          String text = cells.text(row.place, isText, cell);
+          set(row, column, text, () -> values.read(column, cell, text));
+        } else if (i == baseAt || i == expiryAt) {
+          setExtra(row, i, cells.text(row.place, false, cell));
+        }
+      } catch (IllegalArgumentException e) {
+        row.refuse(column == null ? names.get(i) : column, cell.text(), e.getMessage());
+      }
     }
-    String text = SpreadsheetCell.unguarded(cell.text());
-    boolean isGuarded = text.length() < cell.text().length();
-    row.cells.put(
-        column,
-        new InputRow.Cell(
-            text, cell.isQuoted(), isGuarded, confirmation(cell, others.header().separator())));
-    set(row, column, text, () -> values.ofText(column, text));
-    if (text.startsWith("\"") && column.isText() && !text.equals(column.get(row.fields))) {
-      others.unquoted(row.place);
+    end(row);
+  }
+
+  private static boolean isHex(String text) {
+    int start = text.startsWith("0x") || text.startsWith("\\x") ? 2 : 0;
+    return !text.isEmpty()
+        && text.length() % 2 == 0
+        && text.chars().skip(start).allMatch(HexFormat::isHexDigit);
+  }
+
+  /* Takes the cell of a column that is no field. */
+  private void setExtra(InputRow row, int column, @Nullable Object value) {
+    String text = Objects.toString(value, "").strip();
+    if (column == expiryAt) {
+      row.expireAt = row.place.expiry(text);
+    } else if (column == baseAt && !text.isEmpty()) {
+      try {
+        row.base = RowBase.parse(text);
+      } catch (IllegalArgumentException e) {
+        row.refuse(RowBase.COLUMN, text, e.getMessage());
+      }
+    }
+  }
+
+  private void checkLength(Place place, long characters) {
+    if (characters > maxRowChars) {
+      throw place.refused("the row is too long: " + Reading.limit(maxValueBytes));
     }
   }
 
@@ -203,10 +275,7 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readWorkbook(XlsxArchive archive, Progress progress) throws IOException {
-    if (options.from != null) {
-      throw new InvalidInputException(
-          file + " is a workbook, which " + options.from + " does not write; leave out --from");
-    }
+
     String wanted = "the column " + table.keyField();
     if (!SheetBody.find(
         archive,
@@ -225,18 +294,22 @@ final class RowReader implements Source.Content {
         line != null;
         line = body.next(columns::containsKey)) {
       progress.reached(line.number());
-      InputRow row = begin(new Place(file, line.number()), line.texts(names.size()));
+      List<String> texts = line.texts(names.size());
+      InputRow row = begin(new Place(file, line.number()), texts);
       if (row == null) {
         continue;
       }
       body.noteIfHidden(line);
       columns.values().forEach(column -> column.set(row.fields, null));
+      IntStream.of(baseAt, expiryAt)
+          .filter(i -> i >= 0)
+          .forEach(i -> setExtra(row, i, texts.get(i)));
       for (SheetRows.Cell cell : line.cells()) {
         Column column = columns.get(cell.column());
         if (column != null) {
           String confirmation =
               cell.kind() == SheetRows.Kind.TEXT ? null : "type it into a cell formatted as Text";
-          row.cells.put(column, new InputRow.Cell(cell.text(), false, false, confirmation));
+          row.cells.put(column, new InputRow.Cell(cell.text(), false, confirmation));
           set(row, column, cell.text(), () -> values.ofSheet(column, cell, epoch));
         }
       }
@@ -246,17 +319,22 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readJson(Source.Text text) throws IOException {
+    JsonLines.parse(text.open(), file, maxValueBytes, this::checkLengths);
     JsonLines.parse(
         text.open(),
         file,
         maxValueBytes,
         parser -> {
           parser.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
-          JsonValues values = jsonValues();
+          CellValues values = values(true);
+          JsonValues ofLines = jsonValues(values, true);
+          JsonValues ofArray = jsonValues(values, source.from() != null);
+
           for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
             Place place = JsonLines.place(file, parser);
             if (token == JsonToken.START_OBJECT) {
-              readObject(place, Json.object(Json.read(parser)), values);
+              Map<String, Object> object = Json.object(Json.read(parser));
+              readObject(place, object, parser.getParsingContext().inArray() ? ofArray : ofLines);
             } else if (token.isScalarValue()) {
               throw place.refused("a row must be a JSON object with the field " + table.keyField());
             }
@@ -264,19 +342,37 @@ final class RowReader implements Source.Content {
         });
   }
 
+  /* The tree of a row takes many times its length, so all rows are measured first. */
+  private void checkLengths(JsonParser parser) throws IOException {
+    Place place = JsonLines.place(file, parser);
+    long characters = 0;
+    int depth = 0; // of objects
+    for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+      if (depth == 0) {
+        place = JsonLines.place(file, parser);
+        characters = 0;
+      }
+      depth += token == JsonToken.START_OBJECT ? 1 : token == JsonToken.END_OBJECT ? -1 : 0;
+      boolean isQuoted = token == JsonToken.VALUE_STRING || token == JsonToken.FIELD_NAME;
+      characters += parser.getTextLength() + (isQuoted ? 3 : token.isStructEnd() ? 0 : 1);
+
+      checkLength(place, characters);
+    }
+  }
+
   /** Spells a value of JSON as its field expects it. */
   private interface JsonValues {
     @Nullable Object read(Place place, Column column, @Nullable Object value);
   }
 
-  private JsonValues jsonValues() {
-    if (options.from != null) {
-      return values(options.from)::read;
+  /* An export writes lines, and SQLite an array. */
+  private JsonValues jsonValues(CellValues values, boolean hasBase64) {
+    if (database != null) {
+      return values(database)::read;
     }
-    CellValues values = values(true);
     return (place, column, value) -> {
-      if (column.isBytes() && value instanceof String text) {
-        OtherReadings.checkBytes(place, text, notices);
+      if (!hasBase64 && column.isBytes() && value instanceof String text && isHex(text)) {
+        throw CsvCells.twoReadings(HEX_OR_BASE64);
       }
       return values.ofJson(column, value);
     };
@@ -287,7 +383,10 @@ final class RowReader implements Source.Content {
     if (!given.equals(names)) {
       useNames(place, given);
     }
-    InputRow row = new InputRow(place, List.of());
+    InputRow row = new InputRow(place);
+    IntStream.of(baseAt, expiryAt)
+        .filter(i -> i >= 0)
+        .forEach(i -> setExtra(row, i, object.get(given.get(i))));
     columns.forEach(
         (index, column) -> {
           Object value = object.get(given.get(index));
@@ -296,15 +395,15 @@ final class RowReader implements Source.Content {
     end(row);
   }
 
-  private DatabaseValues values(Database from) {
-    return new DatabaseValues(from, new TimeText(options.dateOrder, options.zone), notices);
+  private DatabaseValues values(Origin from) {
+    return new DatabaseValues(from, new TimeText(orders, options.zone), notices);
   }
 
   private CellValues values(boolean expectsPoint) {
     return new CellValues(
         requireNonNull(table.keyField()),
-        new NumberText(options.decimal, expectsPoint),
-        new TimeText(options.dateOrder, options.zone));
+        new NumberText(marks, expectsPoint),
+        new TimeText(orders, options.zone));
   }
 
   /** Tells whether the file has a line that passes a test. */
@@ -337,7 +436,7 @@ final class RowReader implements Source.Content {
     Predicate<List<String>> names =
         cells -> namesKey(cells) && columnsOf(cells).distinct().count() > 1;
     return search.finds(names)
-        && (options.from == null
+        && (database == null
             || search.finds(names.and(cells -> columnsOf(cells).anyMatch(c -> c.path().size() > 1)))
             || search.finds(cells -> cells.stream().anyMatch(cell -> cell.startsWith("{"))));
   }
@@ -382,6 +481,8 @@ final class RowReader implements Source.Content {
   private void useNames(Place place, List<String> given) {
     names = given;
     columns.clear();
+    baseAt = -1;
+    expiryAt = -1;
     Map<String, Column> parts = key.byShortName(given, options.ignoresUnknown);
     for (int i = 0; i < given.size(); i++) {
       String name = given.get(i);
@@ -391,12 +492,18 @@ final class RowReader implements Source.Content {
           throw place.refused(Shown.sentence("field " + column + " is given twice; keep one"));
         }
         columns.put(i, column);
+      } else if (name.strip().equalsIgnoreCase(RowBase.COLUMN)) {
+        baseAt = i;
+      } else if (name.strip().equalsIgnoreCase(RowBase.EXPIRY_COLUMN)) {
+        expiryAt = i;
+      } else if (InputText.isUndecoded(name)) {
+        throw place.refused("the name of a field " + Place.UNDECODED);
       } else if (!name.isBlank()) {
         if (!options.ignoresUnknown) {
           throw place.refused(
               Shown.sentence(
                   "there is no field "
-                      + InputRow.quoted(name)
+                      + Place.quoted(name)
                       + "; "
                       + fieldList()
                       + ". Correct the name, or add --ignore-unknown"));
@@ -412,8 +519,7 @@ final class RowReader implements Source.Content {
                         .mapToObj(depth -> new Column(column.path().subList(0, depth))))
             .distinct()
             // A database writes no blank rows, so its nulls in a key are values.
-            .filter(
-                outer -> options.from == null || outer.path().size() > 1 || !key.contains(outer))
+            .filter(outer -> database == null || outer.path().size() > 1 || !key.contains(outer))
             .sorted(Comparator.comparingInt(outer -> -outer.path().size()))
             .toList();
   }
@@ -433,13 +539,9 @@ final class RowReader implements Source.Content {
     for (int i = 0; i < cells.size(); i++) {
       if ((i >= names.size() || names.get(i).isBlank()) && !cells.get(i).isBlank()) {
         notices.drop("column " + (i + 1));
-      } else if (columns.containsKey(i)
-          && columns.get(i).isText()
-          && !cells.get(i).strip().equals(cells.get(i))) {
-        notices.add(place, "kept the spaces around the text of field " + columns.get(i));
       }
     }
-    return new InputRow(place, columns.values());
+    return new InputRow(place);
   }
 
   private void set(
@@ -447,7 +549,7 @@ final class RowReader implements Source.Content {
     // A database's raw bytes get the advice to export hex.
     if (cell != null
         && InputText.isUndecoded(cell)
-        && !((column.isBytes() || column.field().type().equals("UUID")) && options.from != null)) {
+        && !((column.isBytes() || column.field().type().equals("UUID")) && database != null)) {
       row.refuse(new FieldException(column.toString(), Place.UNDECODED));
     }
     try {

@@ -23,10 +23,18 @@ final class RowSpool implements Closeable {
    * A row that is new or different.
    *
    * @param bytes about how long its stored and its new value are
+   * @param expireAt a timestamp, 0 for never, or {@link #KEPT}
+   * @param expected see {@link RowDrafts.Draft}
    */
-  record Change(long line, int bytes, Map<String, Object> fields) {}
+  record Change(long line, int bytes, long expireAt, long expected, Map<String, Object> fields) {
+    static final long KEPT = -1;
 
-  private static final int HEAD_BYTES = Long.BYTES + 2 * Integer.BYTES;
+    Change(long line, int bytes, Map<String, Object> fields) {
+      this(line, bytes, KEPT, 0, fields);
+    }
+  }
+
+  private static final int HEAD_BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
 
   private final FileChannel file = Source.temporaryFile();
   private final DataOutputStream out =
@@ -41,6 +49,8 @@ final class RowSpool implements Closeable {
     out.writeInt(json.length);
     out.writeLong(change.line());
     out.writeInt(change.bytes());
+    out.writeLong(change.expireAt());
+    out.writeLong(change.expected());
     out.write(json);
     long offset = end;
     end += HEAD_BYTES + json.length;
@@ -50,7 +60,8 @@ final class RowSpool implements Closeable {
   Change get(long offset) throws IOException {
     ByteBuffer head = head(offset);
     byte[] json = SharedStrings.read(file, offset + HEAD_BYTES, head.getInt()).array();
-    return new Change(head.getLong(), head.getInt(), Json.parse(json));
+    return new Change(
+        head.getLong(), head.getInt(), head.getLong(), head.getLong(), Json.parse(json));
   }
 
   /** Reads all rows in their order, with few calls of the system. No row is added afterwards. */
@@ -63,8 +74,10 @@ final class RowSpool implements Closeable {
       byte[] json = new byte[in.readInt()];
       long line = in.readLong();
       int bytes = in.readInt();
+      long expireAt = in.readLong();
+      long expected = in.readLong();
       in.readFully(json);
-      reader.accept(new Change(line, bytes, Json.parse(json)));
+      reader.accept(new Change(line, bytes, expireAt, expected, Json.parse(json)));
       offset += HEAD_BYTES + json.length;
     }
   }

@@ -12,7 +12,6 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.time.temporal.ChronoField;
-import java.time.temporal.Temporal;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -49,6 +48,8 @@ final class TimeText {
           "(?i)(?:(.{6,20}?),?(?:T|\\h+))?(\\d{1,2}):(\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?)"
               + "\\h*([AP]M)?\\h*(Z|UTC|[-+]\\d\\d(?::?\\d\\d)?)?");
   private static final Pattern DATE = Pattern.compile("(\\d{1,4})([-./])(\\d{1,2})\\2(\\d{1,4})");
+  private static final Pattern SHORT_YEAR =
+      Pattern.compile("(\\d\\d?[-./ ](\\d\\d?|\\p{L}{3,9})|\\p{L}{3,9} \\d\\d?,?)[-./ ]\\d\\d");
   private static final DateTimeFormatter NAMED_MONTH =
       new DateTimeFormatterBuilder()
           .parseCaseInsensitive()
@@ -59,16 +60,13 @@ final class TimeText {
   /** Excel counts a 29 February 1900, and other spreadsheets do not. */
   private static final LocalDate FIRST_CERTAIN_DAY = LocalDate.of(1900, 3, 1);
 
-  private final @Nullable Order order;
+  private final Convention<Order> order;
   private final @Nullable ZoneId zone;
 
-  /** The order that the file's earlier dates have shown. */
-  private @Nullable Order seen;
-
   /**
-   * @param order null if the user has not named one; likewise the zone
+   * @param zone null if the user has not named one
    */
-  TimeText(@Nullable Order order, @Nullable ZoneId zone) {
+  TimeText(Convention<Order> order, @Nullable ZoneId zone) {
     this.order = order;
     this.zone = zone;
   }
@@ -78,10 +76,7 @@ final class TimeText {
     if (!SERIAL.matcher(days).matches()) {
       return days;
     }
-    LocalDateTime time =
-        epoch
-            .atStartOfDay()
-            .plus(Duration.ofMillis(Math.round(Double.parseDouble(days) * 86_400_000)));
+    LocalDateTime time = epoch.atStartOfDay().plus(length(days));
     if (time.toLocalDate().equals(epoch)) {
       return time.toLocalTime().toString();
     } else if (time.toLocalDate().isBefore(FIRST_CERTAIN_DAY)) {
@@ -92,16 +87,12 @@ final class TimeText {
     return time.toString();
   }
 
-  /** A time of day or a date, without a zone; null for any other text. */
-  static @Nullable Temporal parse(String text, Order order) {
-    TimeText times = new TimeText(order, null);
-    try {
-      return text.matches("\\d+:.*")
-          ? LocalTime.parse(times.read(text, "LocalTime"))
-          : LocalDateTime.parse(times.read(text, "LocalDateTime"));
-    } catch (DateTimeException | IllegalArgumentException otherText) {
-      return null;
+  /** The duration of a workbook's cell that counts days. */
+  static Duration length(String days) {
+    if (!SERIAL.matcher(days).matches()) {
+      throw new IllegalArgumentException("is too long a time; write it as text");
     }
+    return Duration.ofMillis(Math.round(Double.parseDouble(days) * 86_400_000));
   }
 
   /** How many decimals of a second a cell shows. A workbook's date cell has milliseconds. */
@@ -194,7 +185,10 @@ final class TimeText {
 
   private LocalDate date(String text) {
     Matcher parts = DATE.matcher(text);
-    if (!parts.matches()) {
+    if (SHORT_YEAR.matcher(text).matches()) {
+      throw new IllegalArgumentException(
+          "has a year of two digits, which lacks the century; write it like 2030-01-31");
+    } else if (!parts.matches()) {
       return LocalDate.parse(text.replaceAll("[-,\\h]+", " "), NAMED_MONTH);
     }
     int first = Integer.parseInt(parts.group(1));
@@ -203,29 +197,28 @@ final class TimeText {
     if (parts.group(1).length() == 4) {
       return LocalDate.of(first, second, third);
     } else if (parts.group(4).length() < 4) {
-      throw new IllegalArgumentException("lacks the century; write the year with four digits");
+      throw new DateTimeException("no year");
     }
-    boolean isDayFirst =
-        order == null ? first > 12 || parts.group(2).equals(".") : order == Order.DMY;
-    if (order == null && !isDayFirst && second <= 12 && first != second) {
+    return orderOf(first, second, parts.group(2).equals(".")) == Order.DMY
+        ? LocalDate.of(third, second, first)
+        : LocalDate.of(third, first, second);
+  }
+
+  private Order orderOf(int first, int second, boolean hasPoints) {
+    Order named = order.named();
+    if (named != null || hasPoints || first == second) {
+      return named == null ? Order.DMY : named;
+    }
+    Order own = first > 12 ? Order.DMY : second > 12 ? Order.MDY : order.get();
+    if (own == null) {
       throw new IllegalArgumentException(
           "is ambiguous: it can begin with the day or the month; add --date-order dmy"
               + " or --date-order mdy");
-    }
-    LocalDate date =
-        isDayFirst ? LocalDate.of(third, second, first) : LocalDate.of(third, first, second);
-    if (first != second && !parts.group(2).equals(".")) {
-      checkOrder(isDayFirst ? Order.DMY : Order.MDY);
-    }
-    return date;
-  }
-
-  private void checkOrder(Order own) {
-    if (seen != null && seen != own) {
+    } else if (!order.admits(own)) {
       throw new IllegalArgumentException(
-          "has day and month in another order than an earlier date; write all dates in one order");
+          "has day and month in another order than another date; write all dates in one order");
     }
-    seen = own;
+    return own;
   }
 
   private ZonedDateTime zoned(LocalDateTime local, @Nullable String offset) {

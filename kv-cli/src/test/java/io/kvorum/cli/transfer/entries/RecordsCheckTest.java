@@ -13,6 +13,7 @@ import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
+import io.kvorum.cli.transfer.format.SourceOptions;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.WorkQueue;
 import java.io.IOException;
@@ -122,7 +123,7 @@ final class RecordsCheckTest extends OneNodeFixture {
   }
 
   private void load(Runnable afterCheck, Runnable beforeEntries) {
-    try (Source source = Source.open(export, null, null);
+    try (Source source = new SourceOptions().open(export.toString());
         RunningMember to =
             RunningMember.reach(List.of(address), new TlsFiles().connector(), null)) {
       Consumer<EntryVisitor> file =

@@ -17,6 +17,8 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -193,7 +195,12 @@ class FileProperties {
     if (format == FileFormat.JSON) {
       JsonLines.read(reader(text), JsonLines.shape(reader(text), reading), reading);
     } else {
-      CsvFile.read(reader(text), reading);
+      Path file = Files.writeString(Files.createTempFile("export", ""), text);
+      try (Source source = new SourceOptions().open(file.toString())) {
+        source.read("reading", reading);
+      } finally {
+        Files.delete(file);
+      }
     }
     return read;
   }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.cli.entries.InvalidInputException;
-import io.kvorum.cli.transfer.entries.SeenKeys;
 import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -16,11 +16,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files come as people save them. */
@@ -32,6 +35,7 @@ class SourceTest {
 
   @TempDir Path folder;
   private List<String> said = List.of();
+  private final SourceOptions options = new SourceOptions();
 
   @ParameterizedTest
   @ValueSource(
@@ -40,6 +44,8 @@ class SourceTest {
         "key,value\r\na,1\r\nb,\u00fc\r\n",
         "key;value\na;1\nb;\u00fc",
         "key\tvalue\na\t1\nb\t\u00fc\n",
+        "key\tvalue\na\t1\n   \nb\t\u00fc\n",
+        "key, value\na, 1\nb, \u00fc\n",
         "sep=;\nkey;value\na;1\nb;\u00fc\n",
         "Our customers,\n\nkey,value,\na,1,\n,,\nb,\u00fc,\n,,\n\n",
         "\"Key\" , \"VALUE\"\n\"a\" , \"1\"\n b , \u00fc ",
@@ -86,14 +92,7 @@ class SourceTest {
   }
 
   @Test
-  void whatIsTrimmedMergedOrDroppedIsReported() throws IOException {
-    assertThat(
-            read("key,value\nprompt,Name: \nindent,  two\nid,first\nid ,second\n\" q\", \" \"\n"))
-        .containsExactly("prompt=Name:", "indent=two", "id=first", "id=second", " q= ");
-    assertThat(said)
-        .containsExactly(
-            "file, lines 2, 3, 5: trimmed the spaces around a cell; between double quotes they stay",
-            "file, line 5: the key is repeated, and its last value stays");
+  void whatIsDroppedIsReported() throws IOException {
 
     assertThat(read("My list\n\nkey,,value,owner\na,x,1,me\nkvorum.lock/seat/a,,1,\n"))
         .containsExactly("a=1");
@@ -110,8 +109,8 @@ class SourceTest {
         .containsExactly("a=1", "b=2");
     assertThat(said).containsExactly("file: only keys and values are read, not ttl, owner, tags");
 
-    assertThat(read("key,value\n" + "a,1\n".repeat(9))).hasSize(9);
-    assertThat(said).singleElement().asString().contains("lines 3, 4, 5, 6, 7 and 3 more: ");
+    assertThat(read("key,value\n" + "kvorum.lock/a,1\n".repeat(8))).isEmpty();
+    assertThat(said).singleElement().asString().contains("lines 2, 3, 4, 5, 6 and 3 more: ");
     assertThat(read("key,value\nb,1\na,2\n")).hasSize(2);
     assertThat(said).isEmpty();
   }
@@ -121,8 +120,7 @@ class SourceTest {
     assertThat(read("key,value\nopt,'--verbose'\nmail,'@home'\n"))
         .containsExactly("opt='--verbose'", "mail='@home'");
     assertThat(said).isEmpty();
-    assertThat(read("key,value\n'+49,''=x\n")).containsExactly("+49='=x");
-    assertThat(said).singleElement().asString().contains("line 2: removed the apostrophe");
+
     assertThat(read("\"key\",\"value\"\n\"a\",\"'-x'\"\n")).containsExactly("a=-x'");
   }
 
@@ -219,19 +217,54 @@ class SourceTest {
   }
 
   @Test
-  void aSearchForRepeatedKeysSaysWhereItEnds() {
-    Notices notices = new Notices();
-    SeenKeys seen = new SeenKeys(notices, 2_000, false);
-    for (int i = 1; i <= 3_000; i++) {
-      seen.add(("k" + (10_000 + i)).getBytes(UTF_8), new Place("file", i));
+  void bytesThatDoNotFitNameTheCharset() {
+    for (String text :
+        List.of(
+            "key,value\na,\u4e00\n",
+            "\u7530\u4e2d\nkey,value\n",
+            "{\"key\":\"a\",\"value\":\"1\"}")) {
+      for (Charset unmarked : List.of(UTF_16LE, UTF_16BE)) {
+        assertThatThrownBy(() -> read(text.getBytes(unmarked), null))
+            .hasMessageContaining("--charset");
+      }
     }
-    assertThat(notices.sentences("file")).as("sorted").isEmpty();
-    seen.add("k10001".getBytes(UTF_8), new Place("file", 3_001));
-    seen.add("k12500".getBytes(UTF_8), new Place("file", 3_002));
-    assertThat(notices.sentences("file"))
-        .containsExactly(
-            "file, line 3001: the key is repeated, and its last value stays",
-            "file, line 3002: only the first 2000 keys were searched for a repetition");
+    assertThatThrownBy(() -> read("M\u00e4rz\nkey,value\na,1\n".getBytes(WINDOWS), null))
+        .hasMessageContainingAll("line 1", "--charset");
+  }
+
+  @Test
+  void aMarkOverrulesTheNamedCharset() throws IOException {
+    for (String charset : List.of("UTF-8", "UTF-16BE", "UTF-16LE", "UTF-32BE", "UTF-32LE")) {
+      assertThat(read("\uFEFFkey,value\na,\u00fc".getBytes(Charset.forName(charset)), WINDOWS))
+          .containsExactly("a=\u00fc");
+    }
+  }
+
+  /* The file, its database, and the entry by that database and by a spreadsheet. */
+  static Stream<Arguments> aCellWithTwoReadingsNeedsItsOrigin() {
+    return Stream.of(
+        Arguments.of("key,value\na, b\n", Origin.POSTGRES, "a= b", "a=b"),
+        Arguments.of("key,value\n'+49,''=x\n", Origin.SQLITE, "'+49=''=x", "+49='=x"),
+        Arguments.of("key\tvalue\na\tb\\nc\n", Origin.MYSQL, "a=b\nc", "a=b\\nc"),
+        Arguments.of("key\tvalue\na\t\"b\"\n", Origin.MYSQL, "a=\"b\"", "a=b"),
+        Arguments.of("key,value\na,NULL\n", Origin.POSTGRES, "a=NULL", "a=NULL"));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void aCellWithTwoReadingsNeedsItsOrigin(String file, Origin from, String exact, String typed)
+      throws IOException {
+    assertThatThrownBy(() -> read(file)).hasMessageContainingAll("line 2: the ", "--from");
+    options.from = from;
+    assertThat(read(file)).containsExactly(exact);
+    options.from = Origin.SPREADSHEET;
+    assertThat(read(file)).containsExactly(typed);
+  }
+
+  @Test
+  void theNullOfADatabaseIsNoValue() {
+    options.from = Origin.POSTGRES;
+    refused("key\tvalue\na\t\\N\n", "line 2: there is no value");
   }
 
   private void refused(String content, String why) {
@@ -247,14 +280,13 @@ class SourceTest {
   private List<String> read(byte[] content, @Nullable Charset charset) throws IOException {
     List<String> entries = new ArrayList<>();
     Notices notices = new Notices();
-    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST, false);
-    try (Source source = Source.open(Files.write(folder.resolve("file"), content), charset, null)) {
+    options.charset = charset;
+    try (Source source = Source.open(Files.write(folder.resolve("file"), content), options)) {
       source.read(
           "reading",
           MAX_BYTES,
           notices,
           (put, place) -> {
-            seen.add(put.key(), place);
             Instant end = Instant.ofEpochMilli(LogTime.millisOf(put.expireAt()));
             entries.add(
                 entry(new String(put.key(), UTF_8), new String(put.value(), UTF_8))

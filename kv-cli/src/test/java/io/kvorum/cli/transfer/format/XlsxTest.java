@@ -154,8 +154,8 @@ class XlsxTest {
           value     | <c t="d"><v>2030-01-31</v></c>     | a number or a date
           value     | <c t="b"><v>1</v></c>              | a truth value
           value     | <c t="e"><v>#N/A</v></c>           | an error
-          value     | <c t="str"><f>A1</f><v>x</v></c>   | a formula
-          value     | <c><f t="shared" si="0"/></c>      | a formula
+          value     | <c><f>A1</f><v/></c>               | a formula without a stored result
+          value     | <c><f t="shared" si="0"/></c>      | a formula without a stored result
           value_hex | <c><v>12</v></c>                   | a number
           """)
   void aCellWhoseTextIsInDoubtIsRefused(String column, String cell, String what)
@@ -265,8 +265,9 @@ class XlsxTest {
   private List<String> read(byte[] content, @Nullable FileFormat format) throws IOException {
     List<String> entries = new ArrayList<>();
     Notices notices = new Notices();
-    try (Source source =
-        Source.open(Files.write(folder.resolve("a.xlsx"), content), null, format)) {
+    SourceOptions options = new SourceOptions();
+    options.format = format;
+    try (Source source = Source.open(Files.write(folder.resolve("a.xlsx"), content), options)) {
       source.read(
           "reading",
           40_000,

@@ -108,7 +108,8 @@ class DatabaseProperties {
                 .format(time)
                 .replaceFirst("^\\+", "")
             + (time.getYear() < 1 ? " BC" : "");
-    assertThat(new TimeText(null, null).readSql(text, "Instant")).isEqualTo(instant.toString());
+    assertThat(new TimeText(new Convention<>(null, () -> {}), null).readSql(text, "Instant"))
+        .isEqualTo(instant.toString());
   }
 
   @Property(tries = 300)

@@ -71,9 +71,12 @@ class RowProperties {
           format.getDecimalFormatSymbols().getDecimalSeparator() == '.'
               ? NumberText.Mark.POINT
               : NumberText.Mark.COMMA;
-      assertThat(new NumberText(mark, true).read(text)).isEqualTo(number.toPlainString());
+      assertThat(new NumberText(new Convention<>(mark, () -> {}), true).read(text))
+          .isEqualTo(number.toPlainString());
       assertRightOrRefused(
-          () -> new NumberText(null, false).read(text), number.toPlainString(), "--decimal");
+          () -> new NumberText(new Convention<>(null, () -> {}), false).read(text),
+          number.toPlainString(),
+          "--decimal");
     }
   }
 
@@ -93,9 +96,10 @@ class RowProperties {
             "dd-MMM-uuuu HH:mm:ss")) {
       String text = DateTimeFormatter.ofPattern(pattern, Locale.US).format(time);
       TimeText.Order order = pattern.startsWith("M") ? TimeText.Order.MDY : TimeText.Order.DMY;
-      assertThat(new TimeText(order, null).read(text, "LocalDateTime")).isEqualTo(time.toString());
+      assertThat(new TimeText(new Convention<>(order, () -> {}), null).read(text, "LocalDateTime"))
+          .isEqualTo(time.toString());
       assertRightOrRefused(
-          () -> new TimeText(null, null).read(text, "LocalDateTime"),
+          () -> new TimeText(new Convention<>(null, () -> {}), null).read(text, "LocalDateTime"),
           time.toString(),
           "--date-order");
     }

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer.format;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows below a header, and the text that each cell stands for. Both imports read cells through
+ * it. A cell with two readings causes an {@link IllegalArgumentException}, whose message follows
+ * the word "which", and names the option that decides. One thread.
+ */
+public interface CsvCells {
+
+  /**
+   * Chooses the rules for a file.
+   *
+   * @param text follows the header
+   * @param isExport whether the names of the columns show that an export has written the file
+   */
+  static CsvCells of(
+      Source source,
+      CsvHeader.Line header,
+      boolean isExport,
+      BufferedReader text,
+      CsvRows.Limit limit,
+      Notices notices)
+      throws IOException {
+    Origin database = source.database();
+    return database != null
+        ? new DatabaseCells(database, source, header, text, limit, notices)
+        : new TypedCells(
+            header,
+            isExport,
+            source.from() != null,
+            new CsvRows(text, header.separator(), header.below(), limit),
+            notices);
+  }
+
+  /** The error for a cell that a database and a spreadsheet write with different meanings. */
+  static IllegalArgumentException twoReadings(String readings) {
+    return new IllegalArgumentException(
+        "can be "
+            + readings
+            + "; add --from postgres, mysql or sqlite if that database wrote the file, and"
+            + " otherwise --from spreadsheet");
+  }
+
+  /** Null at the end. */
+  CsvRows.@Nullable Row next() throws IOException;
+
+  /**
+   * Returns null for a database's null.
+   *
+   * @param isText whether the column takes any text
+   */
+  default @Nullable String text(Place place, boolean isText, CsvRows.Cell cell) throws IOException {
+    return cell.text();
+  }
+
+  /** Refuses a cell with these readings, unless an option or the header shows the file's origin. */
+  default void checkOrigin(String readings) {}
+}
