@@ -2,10 +2,10 @@
 package io.kvorum.s3;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,8 +17,7 @@ final class Outages {
 
   static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final Backoff BACKOFF = Backoff.ofMillis(250, 4_000);
 
   private final Duration patience;
   private final Ticker ticker;
@@ -51,23 +50,25 @@ final class Outages {
   /** Throws the last failure once the outage has lasted too long. */
   <T, E extends Exception> T waitOut(Step<T, E> step) throws E {
     long failedNanos = 0;
-    for (long pause = 0; ; pause = Math.min(2 * pause + FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS)) {
+    for (int failures = 0; ; failures++) {
       try {
         T result = step.run();
-        isLogged &= pause == 0;
+        isLogged &= failures == 0;
         return result;
       } catch (UnavailableException e) {
-        failedNanos = pause == 0 ? ticker.nanos() : failedNanos;
+        failedNanos = failures == 0 ? ticker.nanos() : failedNanos;
         if (!isOutage(e) || ticker.nanos() - failedNanos >= patience.toNanos()) {
           throw e;
-        } else if (pause > 0 && !isLogged) {
+        } else if (failures > 0 && !isLogged) {
           isLogged = true;
           LOG.warn(
               "the S3 bucket is unavailable ({}); trying again for up to {} s",
               e.getMessage(),
               patience.toSeconds());
         }
-        ticker.pause(pause, "while waiting for an unavailable bucket");
+        ticker.pause(
+            failures == 0 ? 0 : BACKOFF.nanos(failures - 1),
+            "while waiting for an unavailable bucket");
       }
     }
   }

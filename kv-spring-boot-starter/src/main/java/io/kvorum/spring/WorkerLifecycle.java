@@ -277,9 +277,11 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private synchronized void becomeReady() {
-    isReady = true;
-    startInBackground();
+  private void becomeReady() {
+    try (var held = mutex.hold()) {
+      isReady = true;
+      startInBackground();
+    }
   }
 
   private void startInBackground() {

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.arch;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
@@ -10,7 +14,9 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -39,7 +45,7 @@ final class RuntimeRules {
     THREAD(
         "Thread\\.<init>",
         "Daemons\\.(thread|start|factory|pool)",
-        "(Timer|ForkJoinPool|\\w*ThreadPoolExecutor|Daemon)\\.(<init>|commonPool|newBuilder)",
+        "(Timer|ForkJoinPool|\\w*ThreadPool\\w*|Daemon)\\.(<init>|commonPool|newBuilder)",
         "Executors\\.\\w+",
         "Cleaner\\.create",
         "\\w+\\.parallel(Stream)?"),
@@ -142,6 +148,17 @@ final class RuntimeRules {
     assertThat(breaches(library)).isEmpty();
   }
 
+  /** Any other thread would inherit from the caller that starts it. */
+  @ArchTest
+  static final ArchRule ONLY_DAEMONS_CREATES_THREADS =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("io.kvorum.cli..", "io.kvorum.bench..", "io.kvorum.testkit..")
+          .and()
+          .doNotBelongToAnyOf(Daemons.class)
+          .should()
+          .callConstructorWhere(target(owner(equivalentTo(Thread.class))));
+
   @ArchTest
   void plantedUsesAreFound(JavaClasses product) {
     assertThat(breaches(new ClassFileImporter().importClasses(Planted.class))).hasSize(11);
@@ -202,6 +219,7 @@ final class RuntimeRules {
     if (owner.getPackageName().startsWith("io.kvorum.")
         && use != Use.SYSTEM
         && !owner.isEquivalentTo(HostTime.class)
+        && !owner.isEquivalentTo(ThreadPool.class)
         && !owner.isEquivalentTo(Daemons.class)) {
       return false;
     }

@@ -97,7 +97,7 @@ final class UnrulyCaller {
       }
       caller.round(List.of(Disturbance.NONE));
       for (int round = Integer.parseInt(arguments[2]); round > 0; round--) {
-        caller.round(List.of(Disturbance.values()));
+        caller.round(virtual == null ? List.of(Disturbance.values()) : List.of(Disturbance.CLOSE));
       }
       if (virtual == null) {
         caller.round(List.of(Disturbance.NONE));

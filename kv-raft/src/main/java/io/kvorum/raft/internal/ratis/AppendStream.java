@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Transit;
 import java.util.Queue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.Backoff;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

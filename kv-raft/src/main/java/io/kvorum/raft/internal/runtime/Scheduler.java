@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.ThreadPool;

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.internal.call.Backoff;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.ForAll;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.queue.QueueStore.Claim;
 import io.kvorum.records.internal.queue.QueueStore.Claimed;
@@ -46,6 +47,8 @@ public final class WorkPlan {
    * not reveal that, because a handler completes its job without one. So the stored claims are
    * audited once in each lease, and no round overwrites or leaves behind a claim unread.
    */
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(30, 1_000);
 
   private static final long MAX_UNSTARTED_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_AHEAD = 2 * QueueStore.BATCH;
@@ -345,10 +348,8 @@ public final class WorkPlan {
 
   /** Notes a failed call of the store, and returns the pause before the next one. */
   public long backOff() {
-    failuresInARow++;
     failuresSinceStop += isStopping ? 1 : 0;
-    long pause = TimeUnit.MILLISECONDS.toNanos(15L << Math.min(failuresInARow, 6));
-    return Math.min(pause, leaseNanos / 6);
+    return Math.min(BACKOFF.nanos(failuresInARow++), leaseNanos / 6);
   }
 
   /** Starts no further job. A later call never extends the grace period. */

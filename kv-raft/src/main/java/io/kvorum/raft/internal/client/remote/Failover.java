@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -12,7 +13,6 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.protocol.Status;
 import io.kvorum.raft.internal.net.rpc.Peers;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;

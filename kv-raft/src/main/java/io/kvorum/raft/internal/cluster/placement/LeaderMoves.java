@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.cluster.placement;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.group.read;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;

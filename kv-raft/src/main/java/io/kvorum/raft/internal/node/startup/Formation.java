@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -14,7 +15,6 @@ import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.resources.Founding;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;

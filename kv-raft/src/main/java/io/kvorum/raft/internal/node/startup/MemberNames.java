@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.PeerAddress;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;

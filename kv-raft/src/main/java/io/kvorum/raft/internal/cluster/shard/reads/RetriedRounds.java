@@ -2,9 +2,9 @@
 package io.kvorum.raft.internal.cluster.shard.reads;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.group.read.SharedRounds;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.LeaderSignal;

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.cluster.shard.routes;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
