@@ -235,10 +235,10 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Returns the cluster's feature level: 1 for version 0.1, 2 for 0.2, 3 for 0.3 and 0.4, and 4
-   * from 0.5 on. It rises automatically once all nodes run a release that supports the next level,
-   * unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go back to a
-   * release of a lower level. Additional groups follow the first one, and never rise above it.
+   * Returns the cluster's feature level, which is 5 soon after the first election. A later release
+   * may add a level. The cluster rises to it once all nodes support it, unless a node {@link
+   * Builder#holdFeatureLevel holds} it, and then no node can go back. Additional groups follow the
+   * first one.
    */
   public int featureLevel() {
     return first().featureLevel();
@@ -586,8 +586,7 @@ public final class KvNode implements AutoCloseable {
      * a replica of. That holds for {@link io.kvorum.api.ReadOptions#lease()}, for reads that name
      * no options, and for read-only transactions. They stay linearizable under the assumptions
      * about clocks that {@code lease()} names. An explicit {@link
-     * io.kvorum.api.ReadOptions#linearizable()} still asks a majority. Off by default; it takes
-     * effect at feature level 5.
+     * io.kvorum.api.ReadOptions#linearizable()} still asks a majority. Off by default.
      *
      * <p>In return each write waits until this node has logged it, while the node is being read. If
      * the node crashes or pauses, writes wait once, for up to 0.8 s. Nodes may differ in this
@@ -603,7 +602,7 @@ public final class KvNode implements AutoCloseable {
      * setting holds the whole cluster; give it to all, so that the hold outlasts the removal of any
      * node. {@link KvCluster#raiseFeatureLevel} overrides it. It never lowers the current level.
      *
-     * @param level from 1 to the newest level of this release
+     * @param level up to the newest level of this release; a level below 5 counts as 5
      */
     Builder holdFeatureLevel(int level);
 

@@ -25,7 +25,8 @@ public final class UpgradedReplica {
 
   private static TlsOptions tls(Path folder) {
     return TlsOptions.pem(
-        folder.resolve("cert.pem"), folder.resolve("key.pem"), folder.resolve("ca.pem"));
+            folder.resolve("cert.pem"), folder.resolve("key.pem"), folder.resolve("ca.pem"))
+        .allowJoin("127.0.0.1");
   }
 
   public static void main(String[] arguments) throws IOException {

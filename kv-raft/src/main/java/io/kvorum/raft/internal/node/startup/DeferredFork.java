@@ -82,11 +82,6 @@ public final class DeferredFork {
     }
   }
 
-  /** See {@link #finish(GroupSettings)}. */
-  public static void finish(GroupSettings settings, int unusedLevel) {
-    finish(settings);
-  }
-
   private void finish() throws IOException {
     Path forking = root.resolve(FORKING);
     Path restored = root.resolve(RESTORED);

@@ -33,7 +33,7 @@ public record StartPlan(GroupSettings settings, boolean grows) {
    * @throws InvalidArgumentException if the directory or the group does not fit the settings
    */
   public static StartPlan of(GroupSettings given) {
-    DeferredFork.finish(given, given.node().allowedLevel());
+    DeferredFork.finish(given);
     GroupSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
     if (!settings.join().isEmpty()) {
       return amongPeers(settings);
