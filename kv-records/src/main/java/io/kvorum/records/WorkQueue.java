@@ -18,6 +18,7 @@ import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.QueueHook;
 import io.kvorum.records.internal.queue.JobReader;
+import io.kvorum.records.internal.queue.NodeClock;
 import io.kvorum.records.internal.queue.PayloadReader;
 import io.kvorum.records.internal.queue.QueueGauges;
 import io.kvorum.records.internal.queue.QueueSettings;
@@ -570,7 +571,7 @@ public final class WorkQueue<J extends Record> {
     private Duration maxBackoff = QueueSettings.DEFAULTS.maxBackoff();
     private Duration lease = QueueSettings.DEFAULTS.lease();
     private Duration timeout = QueueSettings.DEFAULTS.timeout();
-    private InstantSource clock = QueueSettings.DEFAULTS.clock();
+    private @Nullable InstantSource clock;
 
     private Builder(String name, Class<J> type) {
       this.name = Arguments.name(name);
@@ -678,9 +679,9 @@ public final class WorkQueue<J extends Record> {
     }
 
     /**
-     * Sets the clock for delays, backoffs and the age; the system's by default. The accuracy of a
-     * delay depends on how closely the clocks of the producer and the worker agree. Leases, fencing
-     * and ordering keys do not depend on it.
+     * Sets the clock for delays, backoffs and the age; by default the node's, which a test can
+     * move. The accuracy of a delay depends on how closely the clocks of the producer and the
+     * worker agree. Leases, fencing and ordering keys do not depend on it.
      */
     public Builder<J> clock(InstantSource clock) {
       this.clock = Preconditions.notNull(clock, "clock");
@@ -747,7 +748,13 @@ public final class WorkQueue<J extends Record> {
       return new QueueStore(
           Preconditions.notNull(kv, "kv"),
           name,
-          new QueueSettings(maxAttempts, firstBackoff, maxBackoff, lease, timeout, clock));
+          new QueueSettings(
+              maxAttempts,
+              firstBackoff,
+              maxBackoff,
+              lease,
+              timeout,
+              clock == null ? new NodeClock(kv) : clock));
     }
 
     private WorkQueue<J> openIn(QueueStore store, Duration wait) {

@@ -300,8 +300,7 @@ class RecordsGuideTest {
   void delayedJob(TestClock clock) throws InterruptedException {
     record Reminder(String to) {}
     // guide: delayed
-    WorkQueue<Reminder> reminders =
-        WorkQueue.builder("reminders", Reminder.class).clock(clock.asClock()).open(kv);
+    WorkQueue<Reminder> reminders = WorkQueue.builder("reminders", Reminder.class).open(kv);
     String id = reminders.enqueue(new Reminder("ann"), Duration.ofDays(14));
     BlockingQueue<Reminder> ran = new LinkedBlockingQueue<>();
 
