@@ -4,7 +4,6 @@ package io.kvorum.api;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.PageLimit;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
@@ -13,6 +12,7 @@ import io.kvorum.api.internal.codec.ComponentLayout;
 import io.kvorum.api.internal.listing.EntryPages;
 import io.kvorum.api.internal.listing.ItemPipeline;
 import io.kvorum.api.internal.listing.KeySelection;
+import io.kvorum.api.internal.listing.ListingOwner;
 import io.kvorum.api.internal.listing.ListingRemoval;
 import io.kvorum.api.internal.listing.ListingScan;
 import io.kvorum.api.internal.listing.Match;
@@ -312,7 +312,8 @@ public final class KvListing<T> {
    * reads in its caller's thread too.
    */
   public Stream<T> stream() {
-    ListingScan scan = new ListingScan(keys, reverse, reader, ReadDeadline.ofStream());
+    ListingScan scan =
+        new ListingScan(keys, reverse, reader, ReadDeadline.ofStream()).checkedBy(owner);
     return items.values(scan);
   }
 
@@ -364,13 +365,18 @@ public final class KvListing<T> {
     }
     ListingRemoval removal =
         new ListingRemoval(owner, scan, items.isFiltered() ? items::passes : null, after);
-    return reader instanceof RangeReader.OfTransaction in
-        ? removal.atOnce(in.transaction())
-        : removal.inSteps();
+    long removed =
+        reader instanceof RangeReader.OfTransaction in
+            ? removal.atOnce(in.transaction())
+            : removal.inSteps();
+    if (removed == 0) {
+      scan.confirm(null);
+    }
+    return removed;
   }
 
   private ListingScan scan() {
-    return new ListingScan(keys, reverse, reader, ReadDeadline.unlimited());
+    return new ListingScan(keys, reverse, reader, ReadDeadline.unlimited()).checkedBy(owner);
   }
 
   /* A call that may pass any number of entries gets one deadline for all its reads. */
@@ -383,7 +389,8 @@ public final class KvListing<T> {
         reader instanceof RangeReader.OfStore of
             ? new RangeReader.OfStore(store.withOneDeadline(), of.options())
             : reader;
-    return new ListingScan(keys, reverse, timed, ReadDeadline.of(store.target().callTimeout()));
+    return new ListingScan(keys, reverse, timed, ReadDeadline.of(store.target().callTimeout()))
+        .checkedBy(owner);
   }
 
   private PageTokens tokens() {

@@ -6,6 +6,7 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvListing;
@@ -30,9 +31,14 @@ import io.kvorum.records.internal.table.IndexBuilder;
 import io.kvorum.records.internal.table.IndexLookup;
 import io.kvorum.records.internal.table.KeptRows;
 import io.kvorum.records.internal.table.PrimaryKey;
+import io.kvorum.records.internal.table.ReadCheck;
 import io.kvorum.records.internal.table.RenameCorrection;
+import io.kvorum.records.internal.table.RowMapping;
 import io.kvorum.records.internal.table.RowStore;
 import io.kvorum.records.internal.table.RowWrite;
+import io.kvorum.records.internal.table.TableMigration;
+import io.kvorum.records.internal.table.TwinRows;
+import io.kvorum.records.internal.table.TypedRows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,10 +48,14 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +64,9 @@ import org.jspecify.annotations.Nullable;
  * between threads. It holds no rows in memory and need not be closed.
  *
  * <p><b>Calls.</b> Each write is a serializable transaction that changes the row and its index
- * entries together. Reads are linearizable. Deadlines and errors are those of {@link ReplicatedKv}.
- * Use {@link #in} to make several calls atomic.
+ * entries together. Reads are linearizable. Each call of a deleted table throws {@link
+ * SchemaException}. Deadlines and errors are those of {@link ReplicatedKv}. Use {@link #in} to make
+ * several calls atomic.
  *
  * <p><b>Fields</b> may be strings, booleans, primitive and boxed numbers, {@code BigDecimal},
  * {@code BigInteger}, {@code UUID}, {@code byte[]}, enums and the value types of {@code java.time};
@@ -106,13 +117,38 @@ public final class Table<K, R extends Record> {
       PrimaryKey<K> keys,
       RowCodec<R> codec,
       KvMap<K, R> rows,
-      Map<String, DeclaredIndex> indexes) {}
+      Map<String, DeclaredIndex> indexes,
+      @Nullable Migration migration) {
+
+    TypedRows<R> typed() {
+      return new TypedRows<>(store, keys, codec);
+    }
+  }
+
+  /** The table that a builder's table is migrated from. */
+  private record Source<S extends Record, R>(
+      Table<?, S> table,
+      Function<? super S, ? extends R> forward,
+      Function<? super R, ? extends S> backward) {
+
+    Migration migrationTo(TypedRows<R> target) {
+      return new TableMigration(
+          new RowMapping<>(table.opened().typed(), target, forward, backward, true));
+    }
+  }
 
   private final Opening<Opened<K, R>> opening;
   private final @Nullable Transaction transaction;
 
-  private Table(Opening<Opened<K, R>> opening, @Nullable Transaction transaction) {
+  /** Shared with the {@link RowStore}, which may not exist yet when a migration is declared. */
+  private final Map<String, Supplier<TwinRows<?, ?>>> twins;
+
+  private Table(
+      Opening<Opened<K, R>> opening,
+      Map<String, Supplier<TwinRows<?, ?>>> twins,
+      @Nullable Transaction transaction) {
     this.opening = opening;
+    this.twins = twins;
     this.transaction = transaction;
   }
 
@@ -141,26 +177,37 @@ public final class Table<K, R extends Record> {
     if (opening.isRecent()) {
       opened().store.schema.requireCurrent(transaction);
     }
-    return new Table<>(opening, transaction);
+    return new Table<>(opening, twins, transaction);
   }
 
   /** Returns the row with this key; null if there is none. */
   public @Nullable R get(K key) {
-    return transaction == null
-        ? opened().rows.get(key)
-        : reading(transaction, Collections.singleton(key)).get(key);
+    return read(
+        null,
+        () ->
+            transaction == null
+                ? opened().rows.get(key)
+                : reading(transaction, Collections.singleton(key)).get(key),
+        Objects::nonNull);
   }
 
   /** Returns the row that a read with these options sees. No transaction checks this read. */
   public @Nullable R get(K key, ReadOptions options) {
-    return opened().rows.get(key, options);
+    return read(
+        Preconditions.notNull(options, "options"),
+        () -> opened().rows.get(key, options),
+        Objects::nonNull);
   }
 
   /** Returns the rows with these keys, from one snapshot. Absent keys are left out. */
   public Map<K, R> getAll(Collection<? extends K> keys) {
-    return transaction == null
-        ? opened().rows.getAll(keys)
-        : reading(transaction, keys).getAll(keys);
+    return read(
+        null,
+        () ->
+            transaction == null
+                ? opened().rows.getAll(keys)
+                : reading(transaction, keys).getAll(keys),
+        rows -> rows.size() == keys.size());
   }
 
   /**
@@ -170,14 +217,21 @@ public final class Table<K, R extends Record> {
    * @since 0.6
    */
   public Map<K, R> getAll(Collection<? extends K> keys, ReadOptions options) {
-    return opened().rows.getAll(keys, options);
+    return read(
+        Preconditions.notNull(options, "options"),
+        () -> opened().rows.getAll(keys, options),
+        rows -> rows.size() == keys.size());
   }
 
   /** Returns the row with its version, for {@link #replaceIfVersion}; null if there is none. */
   public @Nullable KvEntry<K, R> getEntry(K key) {
-    return transaction == null
-        ? opened().rows.getEntry(key)
-        : reading(transaction, Collections.singleton(key)).getEntry(key);
+    return read(
+        null,
+        () ->
+            transaction == null
+                ? opened().rows.getEntry(key)
+                : reading(transaction, Collections.singleton(key)).getEntry(key),
+        row -> row != null && row.isReadable());
   }
 
   /** Returns the rows in the order of their primary keys. */
@@ -325,14 +379,20 @@ public final class Table<K, R extends Record> {
 
   /** Returns the time at which a row expires; empty if there is none, or it never expires. */
   public Optional<Instant> expiryOf(K key) {
-    return transaction == null
-        ? opened().rows.expiryOf(key)
-        : opened().rows.in(transaction).expiryOf(key);
+    return read(
+        null,
+        () ->
+            transaction == null
+                ? opened().rows.expiryOf(key)
+                : opened().rows.in(transaction).expiryOf(key),
+        any -> false);
   }
 
   /** Starts a feed of the committed changes to the rows, see {@link KvMap#feed}. */
   public BackgroundTask feed(FeedHandler<K, R> handler) {
-    return opened().rows.feed(handler);
+    return opened()
+        .rows
+        .feed(new ReadCheck(opened().store).guard(Preconditions.notNull(handler, "handler")));
   }
 
   /**
@@ -364,7 +424,26 @@ public final class Table<K, R extends Record> {
       throw new IllegalStateException(
           "a backfill makes its own transactions; call it on the table, not on in(tx)");
     }
-    return new Backfill<>(opened().store, opened().keys, opened().codec, name, action).run();
+    TypedRows<R> rows = opened().typed();
+    BiConsumer<Transaction, KeyValue> onRow =
+        (tx, row) ->
+            action.accept(tx, rows.decode(rows.store().primaryKey(row.key()), row.value()));
+    return new Backfill(rows.store(), name, onRow).run();
+  }
+
+  /**
+   * Returns the migration to this table.
+   *
+   * @throws IllegalStateException without {@link Builder#migratedFrom}, or on {@link #in}
+   * @since 0.11
+   */
+  public Migration migration() {
+    Migration migration = opened().migration;
+    if (migration == null || transaction != null) {
+      throw new IllegalStateException(
+          "call migration() on a table that is declared with migratedFrom, and not on in(tx)");
+    }
+    return migration;
   }
 
   /**
@@ -393,6 +472,11 @@ public final class Table<K, R extends Record> {
 
   private Opened<K, R> opened() {
     return opening.get();
+  }
+
+  private <T extends @Nullable Object> T read(
+      @Nullable ReadOptions options, Supplier<T> read, Predicate<T> isFound) {
+    return new ReadCheck(opened().store).byKey(transaction, options, read, isFound);
   }
 
   private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
@@ -485,6 +569,8 @@ public final class Table<K, R extends Record> {
     private final Binder binder;
     private final Map<String, Declaration> indexes = new LinkedHashMap<>();
 
+    private @Nullable Source<?, R> source;
+
     private record Declaration(boolean isUnique, List<String> fields) {}
 
     private Builder(String name, Class<R> type, String keyField, Class<K> keyType) {
@@ -502,6 +588,7 @@ public final class Table<K, R extends Record> {
       keyType = other.keyType;
       binder = other.binder.copy();
       indexes.putAll(other.indexes);
+      source = other.source;
     }
 
     /**
@@ -571,6 +658,28 @@ public final class Table<K, R extends Record> {
       return this;
     }
 
+    /**
+     * Declares that this table takes over the rows of another table of the same store, see {@link
+     * Migration}. The first such {@code open} must create this table. Both mappings must be pure
+     * functions.
+     *
+     * @param old the object through which this instance uses the old table
+     * @param forward maps an old row to a new one
+     * @param backward must give back the very row that {@code forward} has mapped
+     * @since 0.11
+     */
+    public <S extends Record> Builder<K, R> migratedFrom(
+        Table<?, S> old,
+        Function<? super S, ? extends R> forward,
+        Function<? super R, ? extends S> backward) {
+      source =
+          new Source<>(
+              Preconditions.notNull(old, "old"),
+              Preconditions.notNull(forward, "forward"),
+              Preconditions.notNull(backward, "backward"));
+      return this;
+    }
+
     /** As {@link #open(ReplicatedKv, Duration)}, with a wait of five minutes. */
     public Table<K, R> open(ReplicatedKv kv) {
       return open(kv, Schema.OPEN_WAIT);
@@ -593,18 +702,25 @@ public final class Table<K, R extends Record> {
      *     the constructor changes a stored value that a new index covers, which is then dropped
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
+      Map<String, Supplier<TwinRows<?, ?>>> twins = new ConcurrentHashMap<>();
+      return new Table<>(Opening.done(open(kv, wait, twins)), twins, null);
+    }
+
+    private Opened<K, R> open(
+        ReplicatedKv kv, Duration wait, Map<String, Supplier<TwinRows<?, ?>>> twins) {
       ReplicatedKv patient = Preconditions.notNull(kv, "kv").withTimeout(wait);
 
+      if (source != null) {
+        source.table.awaitOpen(wait);
+      }
       RenameCorrection renames = new RenameCorrection(kv, name);
-      Opened<K, R> table = renames.open(patient, tx -> register(kv, tx, renames));
+      Opened<K, R> table = renames.open(patient, tx -> register(kv, tx, renames, twins));
+      Migration migration = source == null ? null : source.migrationTo(table.typed());
       IndexBuilder builder = new IndexBuilder(table.store);
       table.indexes.values().forEach(index -> builder.build(index, table.codec));
       builder.deleteDropped();
-      return new Table<>(
-          Opening.done(
-              new Opened<>(
-                  table.store.reopened(), table.keys, table.codec, table.rows, table.indexes)),
-          null);
+      return new Opened<>(
+          table.store.reopened(), table.keys, table.codec, table.rows, table.indexes, migration);
     }
 
     /**
@@ -625,23 +741,42 @@ public final class Table<K, R extends Record> {
       PrimaryKey.of(row.field(keyField), keyType);
       declareIndexes(row);
       Builder<K, R> copy = new Builder<>(this);
-      return new Table<>(Opening.start("table", name, kv, () -> copy.open(kv).opened()), null);
+      Map<String, Supplier<TwinRows<?, ?>>> twins = new ConcurrentHashMap<>();
+      Opening<Opened<K, R>> opening =
+          Opening.start("table", name, kv, () -> copy.open(kv, Schema.OPEN_WAIT, twins));
+      if (source != null) { // a write of the old table waits for this one, which replaces the entry
+        Map<String, Supplier<TwinRows<?, ?>>> ofOld = source.table.twins;
+        ofOld.putIfAbsent(
+            name,
+            () -> {
+              Opened<K, R> unused = opening.get();
+              return Objects.requireNonNull(ofOld.get(name)).get();
+            });
+      }
+      return new Table<>(opening, twins, null);
     }
 
-    private Opened<K, R> register(ReplicatedKv kv, Transaction tx, RenameCorrection renames) {
+    private Opened<K, R> register(
+        ReplicatedKv kv,
+        Transaction tx,
+        RenameCorrection renames,
+        Map<String, Supplier<TwinRows<?, ?>>> twins) {
       Schema schema = Schema.readOrCreate(tx, name, "table", () -> false);
       Binding.OfRecord row = renames.bind(tx, schema, binder);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
-      schema.fix("key", key.signature(), "copy the rows to a new table");
+      schema.fix("key", key.signature(), "declare a new table with migratedFrom");
+      if (source != null) { // in() refuses a table of another store
+        TableMigration.declare(schema, source.table.in(tx).opened().store.name);
+      }
       Map<String, DeclaredIndex> declared = declareIndexes(row);
       declared.values().forEach(index -> index.checkAgainst(schema));
       schema.checkDefaultsOfUnique(declared.values());
       renames.accept(tx, schema, key::show);
       Schema written = schema.reread(schema.writeIfChanged(tx));
-      RowStore store = new RowStore(kv, written, key::show, row::declares);
+      RowStore store = new RowStore(kv, written, key::show, row::declares, twins);
       RowCodec<R> codec = new RowCodec<>(name, type, row);
       KvMap<K, R> rows = kv.map(store.rawRows.prefix(), key.codec(), codec);
-      return new Opened<>(store, key, codec, rows, declared);
+      return new Opened<>(store, key, codec, rows, declared, null);
     }
 
     private Map<String, DeclaredIndex> declareIndexes(Binding.OfRecord row) {

@@ -36,6 +36,7 @@ final class JavadocExamples {
           RECORDS.resolve("Table.java"), 0,
           RECORDS.resolve("WorkQueue.java"), 0,
           RECORDS.resolve("Job.java"), 0,
+          RECORDS.resolve("Migration.java"), 0,
           STORE.resolve("rocks/RocksMvccStore.java"), 0,
           STORE.resolve("memory/InMemoryMvccStore.java"), 0,
           STORE.resolve("check/StoreCheck.java"), 0,

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.tools.PrefixSize;
 import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.tools.Schemas;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,6 +93,16 @@ public final class TablesCommand extends ListingCommand {
                 + (index.isUnique() ? ", unique" : "")
                 + (index.isReady() ? "" : ", not yet built"));
       }
+      MigrationState migration = table.migration();
+      if (migration != null) {
+        lines.add(
+            "  migration from "
+                + migration.from()
+                + " to "
+                + migration.to()
+                + ": "
+                + migration.phaseInWords());
+      }
       for (Description.Backfill backfill : backfills) {
         lines.add(
             "  backfill "
@@ -134,6 +145,15 @@ public final class TablesCommand extends ListingCommand {
               .with("fields", table.fields().stream().map(Listed::fieldJson).toList())
               .with("indexes", table.indexes().stream().map(Listed::indexJson).toList());
       withAny(json, "backfills", backfills.stream().map(Listed::backfillJson).toList());
+      MigrationState migration = table.migration();
+      if (migration != null) {
+        json.with(
+            "migration",
+            new JsonObject()
+                .with("from", migration.from())
+                .with("to", migration.to())
+                .with("phase", migration.phaseInWords()));
+      }
       return json;
     }
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param keyField the name of the primary key; null for a queue
  * @param fields those of all versions of the record; empty if a later release has changed the
  *     format
+ * @param migration the newest that the table has a part in; null if there is none
  */
 public record Description(
     String name,
@@ -27,7 +28,8 @@ public record Description(
     List<String> closingCommand,
     @Nullable String keyField,
     List<Field> fields,
-    List<Index> indexes) {
+    List<Index> indexes,
+    @Nullable MigrationState migration) {
 
   private static final Pattern TABLE_PATHS = Pattern.compile("schema$|(row|index|build|backfill)/");
   private static final Pattern QUEUE_PATHS =
@@ -93,6 +95,11 @@ public record Description(
   public boolean hasPlaceFor(byte[] key) {
     String path = new String(key, UTF_8).substring(name.length() + 1);
     return (isQueue ? QUEUE_PATHS : TABLE_PATHS).matcher(path).lookingAt();
+  }
+
+  /** Whether a migration has moved its rows to another table, and has left only markers. */
+  public boolean isReplaced() {
+    return migration != null && migration.from().equals(name) && !migration.allowsUseOf(name);
   }
 
   public boolean isClosed() {

@@ -794,7 +794,7 @@ class SchemaTest {
             IntStream.range(room, 65_536).forEach(i -> tx.delete(Codec.int32().encode(i)));
             assertThatThrownBy(() -> call.accept(tx)).isInstanceOf(InvalidArgumentException.class);
             assertThat(tx.scan(jobs, 100)).isEqualTo(before);
-            assertThat(table.in(tx).entries().count()).isZero();
+            assertThat(tx.scan(KeyRange.prefix(bytes("t/row/")), 1)).isEmpty();
             throw new IllegalStateException("checked");
           };
       assertThatThrownBy(() -> atomically(kv, body)).hasMessage("checked");

@@ -101,6 +101,7 @@ public record ItemPipeline<T>(
                 .filter(this::passes, scan.time())
                 .count(scan.time())
             : CountPlan.count(scan, isFiltered ? this::passes : null);
+    scan.confirm(null);
     return Math.max(0, all - Math.max(0, skip));
   }
 
@@ -225,9 +226,11 @@ public record ItemPipeline<T>(
       byte @Nullable [] after,
       int groups,
       Function<ListingScan, MatchCursor> read) {
-    return isGrouped
-        ? GroupBy.of(scan, beforeGroups, after, groups)
-        : read.apply(scan.behind(after));
+    if (isGrouped) {
+      scan.confirm(null);
+    }
+    return scan.confirmed(
+        isGrouped ? GroupBy.of(scan, beforeGroups, after, groups) : read.apply(scan.behind(after)));
   }
 
   private @Nullable Item<T> next(MatchCursor matches, ReadDeadline time) {

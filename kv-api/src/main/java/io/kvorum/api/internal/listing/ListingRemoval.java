@@ -8,7 +8,6 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.ListingOwner;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.TransactionInternals;

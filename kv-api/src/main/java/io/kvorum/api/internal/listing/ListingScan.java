@@ -25,13 +25,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param narrow if set, the reader shows the newest state of the selected index entries, but maybe
  *     not of their rows
+ * @param owner if set, it confirms what the scan reads
  */
 public record ListingScan(
     KeySelection keys,
     boolean reverse,
     RangeReader reader,
     ReadDeadline time,
-    @Nullable Narrowed narrow) {
+    @Nullable Narrowed narrow,
+    @Nullable ListingOwner owner) {
   /** Small, because a stream scans the entries again whose large values it has not yet read. */
   static final int BATCH = 64;
 
@@ -46,20 +48,54 @@ public record ListingScan(
   record Narrowed(ListingReads.Narrow snapshot, @Nullable LongFunction<ListingScan> again) {}
 
   public ListingScan(KeySelection keys, boolean reverse, RangeReader reader, ReadDeadline time) {
-    this(keys, reverse, reader, time, null);
+    this(keys, reverse, reader, time, null, null);
+  }
+
+  /** This scan under the checks of its owner. A scan of an index reads the schema by itself. */
+  public ListingScan checkedBy(ListingOwner checker) {
+    return keys.index() != null
+        ? this
+        : new ListingScan(keys, reverse, checker.checked(reader), time, narrow, checker);
+  }
+
+  /** See {@link ListingOwner#confirm}. */
+  public void confirm(@Nullable KeyValue entry) {
+    if (owner != null) {
+      owner.confirm(reader, entry);
+    }
+  }
+
+  /** These matches, each of them confirmed. A confirmation that has failed is repeated. */
+  MatchCursor confirmed(MatchCursor matches) {
+    return new MatchCursor() {
+      private @Nullable Match pending;
+      private boolean hasFound;
+
+      @Override
+      public @Nullable Match next() {
+        Match match = pending != null ? pending : matches.next();
+        pending = match;
+        if (match != null || !hasFound) {
+          confirm(match == null ? null : match.entry());
+        }
+        pending = null;
+        hasFound |= match != null;
+        return match;
+      }
+    };
   }
 
   ListingScan over(KeySelection other) {
-    return new ListingScan(other, reverse, reader, time, narrow);
+    return new ListingScan(other, reverse, reader, time, narrow, owner);
   }
 
   public ListingScan through(RangeReader other) {
-    return new ListingScan(keys, reverse, other, time);
+    return new ListingScan(keys, reverse, other, time, null, owner);
   }
 
   /** At a timestamp that the reader has reported. */
   ListingScan at(long timestamp) {
-    return new ListingScan(keys, reverse, reader.at(timestamp), time, narrow);
+    return new ListingScan(keys, reverse, reader.at(timestamp), time, narrow, owner);
   }
 
   /** At one state, which is right for all that the scan reads. */
@@ -92,7 +128,8 @@ public record ListingScan(
         reverse,
         reader.at(snapshot.timestamp()),
         time,
-        isWide ? null : new Narrowed(snapshot, null));
+        isWide ? null : new Narrowed(snapshot, null),
+        owner);
   }
 
   /** At a state that is right for the rows too. */
@@ -108,12 +145,12 @@ public record ListingScan(
   ListingScan widenedBy(LongFunction<ListingScan> again) {
     return narrow == null
         ? this
-        : new ListingScan(keys, reverse, reader, time, new Narrowed(narrow.snapshot, again));
+        : new ListingScan(keys, reverse, reader, time, new Narrowed(narrow.snapshot, again), owner);
   }
 
   /** The whole selection from its other end. */
   ListingScan reversed() {
-    return new ListingScan(keys.fromItsStart(), !reverse, reader, time, narrow);
+    return new ListingScan(keys.fromItsStart(), !reverse, reader, time, narrow, owner);
   }
 
   ListingScan behind(byte @Nullable [] position) {

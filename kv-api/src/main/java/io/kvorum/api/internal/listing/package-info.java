@@ -33,7 +33,8 @@
  *   <li>{@link SnapshotKeys} lists the keys at one snapshot.
  *   <li>{@link ListingRemoval} runs transactions on a {@link io.kvorum.api.internal.StepLoop}. Each
  *       reads some of these rows again, and checks that they are still in the listing.
- *   <li>The {@link io.kvorum.api.internal.ListingOwner} deletes each row with its index entries.
+ *   <li>The {@link io.kvorum.api.internal.listing.ListingOwner} deletes each row with its index
+ *       entries.
  * </ol>
  *
  * <h2>Terms</h2>

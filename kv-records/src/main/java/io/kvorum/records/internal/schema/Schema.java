@@ -6,9 +6,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Transaction;
+import io.kvorum.records.Migration;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.MigrationState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +41,9 @@ public final class Schema {
   /** Keeps out the releases that cannot maintain an index with {@code []} or {@code lower()}. */
   private static final Json.Numeral EXTENDED_FORMAT = new Json.Numeral("2");
 
+  /** Keeps out the releases that would write only one of the two tables of a migration. */
+  private static final Json.Numeral MIGRATING_FORMAT = new Json.Numeral("3");
+
   private static final String SUSPENDED = "beforeRename";
   private static final byte[] CLOSED_START = "{\"undo\"".getBytes(UTF_8);
 
@@ -53,6 +58,12 @@ public final class Schema {
   /** The ids of dropped indexes whose entries may still exist. */
   public final List<String> dropped = new ArrayList<>();
 
+  /** The migration to this table, also a complete one. */
+  public @Nullable MigrationState incoming;
+
+  /** The migration from this table, once it has started. */
+  public @Nullable MigrationState outgoing;
+
   private final Map<String, Object> json;
   private final byte @Nullable [] stored;
 
@@ -62,6 +73,8 @@ public final class Schema {
     this.stored = stored;
     id = Json.string(json.get("id"));
     row = Shape.fromJson(json.get("row"));
+    incoming = MigrationState.fromJson(json.get("incoming"));
+    outgoing = MigrationState.fromJson(json.get("outgoing"));
     dropped.addAll(Json.strings(json.getOrDefault("dropped", List.of())));
     Json.object(json.getOrDefault("indexes", Map.of()))
         .forEach((index, node) -> indexes.put(index, Index.fromJson(name, index, node)));
@@ -109,7 +122,7 @@ public final class Schema {
             name,
             "cannot read the stored schema: it has format "
                 + json.get("format")
-                + ", but this release reads format 1, and format 2 with indexes");
+                + ", but this release reads format 1, and formats 2 and 3 with indexes");
       }
 
       return new Schema(name, json, stored);
@@ -121,7 +134,8 @@ public final class Schema {
   private static boolean hasKnownFormat(Map<String, Object> json) {
     Object format = json.get("format");
     return PLAIN_FORMAT.equals(format)
-        || (EXTENDED_FORMAT.equals(format) && json.containsKey("indexes"));
+        || ((EXTENDED_FORMAT.equals(format) || MIGRATING_FORMAT.equals(format))
+            && json.containsKey("indexes"));
   }
 
   /** Whether releases before 0.8 can maintain all indexes. */
@@ -151,7 +165,8 @@ public final class Schema {
                   closingCommand(json),
                   null,
                   List.of(),
-                  List.of()));
+                  List.of(),
+                  null));
     } catch (IllegalArgumentException otherValue) {
       return Optional.empty();
     }
@@ -167,7 +182,8 @@ public final class Schema {
         closingCommand(json),
         isQueue ? null : row.newestName(List.of(keyField())),
         row.describeFields(),
-        indexes.values().stream().map(this::describe).toList());
+        indexes.values().stream().map(this::describe).toList(),
+        outgoing != null ? outgoing : incoming);
   }
 
   public Description.Index describe(Index index) {
@@ -223,6 +239,37 @@ public final class Schema {
               + describe().waysToOpen());
     }
     return this;
+  }
+
+  /** Whether the transaction that has this schema creates it. */
+  public boolean isNew() {
+    return stored == null;
+  }
+
+  /** The migration that restricts the use of this table; null if there is none. */
+  public @Nullable MigrationState bindingMigration() {
+    return outgoing != null || incoming == null || incoming.phase() == Migration.Phase.COMPLETE
+        ? outgoing
+        : incoming;
+  }
+
+  /** Whether a migration has moved the rows to another table. */
+  public boolean isReplaced() {
+    return outgoing != null && !outgoing.allowsUseOf(name);
+  }
+
+  /** Refuses a table that lacks rows because of a migration. */
+  public Schema checkHasAllRows() {
+    MigrationState state = bindingMigration();
+    if (state == null || state.allowsUseOf(name)) {
+      return this;
+    }
+    throw new SchemaException(
+        name,
+        state
+            + (isReplaced()
+                ? "; use the new table"
+                : "; use the old table until the migration's start() has returned"));
   }
 
   /**
@@ -289,12 +336,16 @@ public final class Schema {
   public Schema reread(byte @Nullable [] bytes) {
     Schema current = bytes == null ? null : parse(name, bytes).checkOpen();
     if (current == null || !current.continues(this)) {
-      throw new SchemaException(
-          name,
-          "the table or queue was deleted or replaced after this instance opened it; open"
-              + " it again, or restart this instance");
+      throw deleted();
     }
     return current;
+  }
+
+  public SchemaException deleted() {
+    return new SchemaException(
+        name,
+        "the table or queue was deleted or replaced after this instance opened it; open it again,"
+            + " or restart this instance");
   }
 
   /** Whether this is the same table, or a new one into which an undo has merged the other. */
@@ -312,6 +363,9 @@ public final class Schema {
       if (!Objects.equals(json.get(property), old.json.get(property))) {
         return Optional.of("its " + property + " has changed");
       }
+    }
+    if (!Objects.equals(incoming, old.incoming) || !Objects.equals(outgoing, old.outgoing)) {
+      return Optional.of("the phase of its migration has changed");
     }
     for (Index index : old.indexes.values()) {
       Index own = indexes.getOrDefault(index.name(), index);
@@ -442,10 +496,14 @@ public final class Schema {
     Map<String, Object> all = new LinkedHashMap<>();
     indexes.forEach((index, definition) -> all.put(index, definition.toJson()));
     Map<String, Object> tree = new LinkedHashMap<>(json);
-    tree.put("format", isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT);
+    tree.put(
+        "format",
+        bindingMigration() != null ? MIGRATING_FORMAT : isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT);
     tree.put("row", row.toJson());
     tree.put("indexes", all);
     tree.put("dropped", dropped);
+    tree.compute("incoming", (same, old) -> incoming == null ? null : incoming.toJson());
+    tree.compute("outgoing", (same, old) -> outgoing == null ? null : outgoing.toJson());
     return tree;
   }
 }

@@ -2,24 +2,28 @@
 /**
  * Stored schemas, and the conversion between records and the JSON that a schema describes.
  *
- * <h2>Stored format, versions 1 and 2</h2>
+ * <h2>Stored format, versions 1 to 3</h2>
  *
  * <p>The keys of a table or queue begin with its name and a slash. Text is UTF-8. The keys beside
  * the schema are specified in {@link io.kvorum.records.internal.table} and {@link
  * io.kvorum.records.internal.queue}.
  *
  * <pre>{@code
- * schema             {"format": 1 | 2, "id": UUID, "kind": "table" | "queue", "row": shape,
+ * schema             {"format": 1 | 2 | 3, "id": UUID, "kind": "table" | "queue", "row": shape,
  *                     "key": field, "indexes": {NAME: index}, "lastIndex": ID, "dropped": [ID],
  *                     "formerIds": [UUID], "order": "by key" | "none",
- *                     "beforeRename": shape}
+ *                     "beforeRename": shape, "incoming": move, "outgoing": move}
+ *   move  := {"from": TABLE, "to": TABLE, "phase": NAME, "run": UUID | ""}
  *   shape := {"type": NAME, "of": shape, "fields": {NAME: shape}, "aliases": [NAME],
  *             "constants": [NAME], "default": JSON}
  *   index := {"id": ID, "fields": [path | {"lower": path}], "unique": BOOLEAN, "ready": BOOLEAN}
  *   path  := [NAME | "[]"], where "[]" leads from a list or set to its elements
  * }</pre>
  *
- * <p>The format is 2 exactly while an index has "[]" or "lower". Releases before 0.8 refuse it.
+ * <p>The new table of a migration has "incoming" from its creation on. The old table has the same
+ * value as "outgoing", except in the phase DECLARED. The format is 3 while a table has "outgoing",
+ * or "incoming" in another phase than COMPLETE. Releases before 0.11 refuse it. Otherwise the
+ * format is 2 exactly while an index has "[]" or "lower".
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
  * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code

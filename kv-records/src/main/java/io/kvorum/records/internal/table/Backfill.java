@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.api.CodecException;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -17,13 +16,12 @@ import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.schema.RowCodec;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** One call of {@code Table.backfill}. One thread. */
-public final class Backfill<R extends Record> {
+public final class Backfill {
 
   /*
    * A step lists keys outside its transaction, so rows that are inserted meanwhile cause no
@@ -53,9 +51,7 @@ public final class Backfill<R extends Record> {
   private record Outcome(BackfillState state, long rows) {}
 
   private final RowStore table;
-  private final PrimaryKey<?> keys;
-  private final RowCodec<R> codec;
-  private final BiConsumer<Transaction, ? super R> action;
+  private final BiConsumer<Transaction, KeyValue> action;
   private final String subject;
   private final byte[] stateKey;
   private final RowScan scan;
@@ -64,15 +60,9 @@ public final class Backfill<R extends Record> {
   /** Taken after the backfill has begun, so it has each row that exists throughout. */
   private @Nullable ReadOptions snapshot;
 
-  public Backfill(
-      RowStore table,
-      PrimaryKey<?> keys,
-      RowCodec<R> codec,
-      String name,
-      BiConsumer<Transaction, ? super R> action) {
+  /** The action gets each row with its key in the store. */
+  public Backfill(RowStore table, String name, BiConsumer<Transaction, KeyValue> action) {
     this.table = table;
-    this.keys = keys;
-    this.codec = codec;
     this.action = action;
     subject = "backfill \"" + name + "\" of table \"" + table.name + "\"";
     stateKey = Description.backfillKey(table.name, name);
@@ -110,10 +100,10 @@ public final class Backfill<R extends Record> {
         });
   }
 
-  /** Refuses a table that is closed or deleted. */
+  /** Refuses a table that is closed or deleted, or that lacks rows. */
   private @Nullable BackfillState stateIn(Transaction tx) {
     List<KeyValue> unused = tx.getAll(List.of(stateKey, table.schemaKey)); // in one request
-    table.schema.read(tx);
+    table.schema.read(tx).checkHasAllRows();
     byte[] stored = tx.get(stateKey);
     return stored == null ? null : BackfillState.parse(stateKey, stored);
   }
@@ -179,7 +169,7 @@ public final class Backfill<R extends Record> {
       byte[] stored = tx.get(key);
       if (stored != null) {
         step.addBytes(stored.length); // it may have grown since the snapshot
-        action.accept(tx, decode(key, stored));
+        action.accept(tx, new KeyValue(key, stored));
       }
       return stored != null;
     } catch (TryLaterException
@@ -190,14 +180,6 @@ public final class Backfill<R extends Record> {
       throw ofTheStep;
     } catch (Exception e) { // Kotlin throws checked exceptions undeclared
       throw new RowFailure(index, e);
-    }
-  }
-
-  private R decode(byte[] key, byte[] stored) {
-    try {
-      return codec.decode(stored);
-    } catch (RuntimeException e) {
-      throw new CodecException("value", key, e);
     }
   }
 
@@ -215,7 +197,7 @@ public final class Backfill<R extends Record> {
   }
 
   private String atRow(byte[] key) {
-    return subject + " failed at row " + keys.show(table.primaryKey(key)) + ": ";
+    return subject + " failed at row " + table.show(table.primaryKey(key)) + ": ";
   }
 
   /** Carries the failure of a listed row out of its transaction. */

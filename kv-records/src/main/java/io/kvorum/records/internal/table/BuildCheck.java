@@ -109,7 +109,7 @@ final class BuildCheck {
     }
     Map<String, Object> stored = Json.parse(row.value());
     Map<String, Object> filled =
-        new ComputedFields(schema, index, codec).filled(stored, primaryKey);
+        new ComputedFields(table, schema, index, codec).filled(stored, primaryKey);
     List<Index.Entry> all = new ArrayList<>();
     for (Index any : schema.indexes.values()) {
       Set<Index.Entry> entries =

@@ -47,7 +47,7 @@ final class BuildStep {
     this.schema = schema;
     this.index = index;
     this.mayChangeRows = mayChangeRows;
-    computed = new ComputedFields(schema, index, codec);
+    computed = new ComputedFields(table, schema, index, codec);
   }
 
   int rows() {

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Binding;
 import io.kvorum.records.internal.schema.Index;
@@ -26,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * computed value only by storing it. It stores one only in a gap: in place of a value that is
  * absent, null, the default or an empty collection.
  */
-record ComputedFields(Schema schema, Index index, RowCodec<?> codec) {
+record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> codec) {
 
   /**
    * Returns the row with its gaps filled; null if it needs no change.
@@ -55,13 +53,13 @@ record ComputedFields(Schema schema, Index index, RowCodec<?> codec) {
       if (!indexesAlike(alone, stored, read, primaryKey)) {
         tree = Json.object(fill(schema.row, field.path(), tree, computed));
         if (!indexesAlike(alone, tree, read, primaryKey)) {
-          throw refusal(field, stored);
+          throw refusal(field, primaryKey);
         }
       }
     }
     String key = schema.keyField();
     if (!Objects.equals(tree.get(key), stored.get(key)) || !readsAs(tree, read)) {
-      throw refusal(index.fields().get(0), stored);
+      throw refusal(index.fields().get(0), primaryKey);
     }
     return tree;
   }
@@ -121,15 +119,14 @@ record ComputedFields(Schema schema, Index index, RowCodec<?> codec) {
   }
 
   /* The id of an index is never used again, so no backfill with this name is complete. */
-  private InvalidArgumentException refusal(IndexedField field, Map<String, Object> stored) {
-    Object key = stored.get(schema.keyField());
+  private InvalidArgumentException refusal(IndexedField field, byte[] primaryKey) {
     return new InvalidArgumentException(
         "index \""
             + index.name()
             + "\" of table \""
             + schema.name
             + "\" would miss row "
-            + KeyText.of(String.valueOf(key).getBytes(UTF_8))
+            + table.show(primaryKey)
             + ": the constructor of "
             + codec.type().getSimpleName()
             + " changes the stored value of "

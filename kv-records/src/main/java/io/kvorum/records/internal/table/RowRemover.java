@@ -4,19 +4,34 @@ package io.kvorum.records.internal.table;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.ListingOwner;
+import io.kvorum.api.internal.listing.ListingOwner;
+import io.kvorum.api.internal.listing.RangeReader;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Removes the rows of a listing. It shares the listing's parser, which remembers recent rows. */
+/**
+ * Checks and removes the rows of a listing. It shares the listing's parser, which remembers recent
+ * rows.
+ */
 record RowRemover(RowStore table, Function<byte[], Map<String, Object>> parser)
     implements ListingOwner {
   @Override
   public ReplicatedKv store() {
     return table.kv;
+  }
+
+  @Override
+  public RangeReader checked(RangeReader reader) {
+    return new ReadCheck(table).beforeListing(reader);
+  }
+
+  @Override
+  public void confirm(RangeReader reader, @Nullable KeyValue entry) {
+    new ReadCheck(table).atEntry(reader, entry);
   }
 
   @Override

@@ -13,6 +13,8 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
@@ -72,6 +74,9 @@ public final class RowStore {
   public final SchemaGuard schema;
   public final RowPrefetch prefetch = new RowPrefetch(this);
 
+  /** The migrations that this instance has declared, by the name of their other table. */
+  final Map<String, Supplier<TwinRows<?, ?>>> twins;
+
   private final Function<byte[], String> showKey;
 
   /** Whether a write from outside the table is known to have left index entries behind. */
@@ -79,7 +84,7 @@ public final class RowStore {
 
   /** For a tool, which may write any field. */
   public RowStore(ReplicatedKv kv, Schema schema, Function<byte[], String> showKey) {
-    this(kv, schema, showKey, path -> true);
+    this(kv, schema, showKey, path -> true, Map.of());
   }
 
   /**
@@ -89,11 +94,17 @@ public final class RowStore {
       ReplicatedKv kv,
       Schema schema,
       Function<byte[], String> showKey,
-      Predicate<List<String>> declares) {
-    this(kv, new SchemaGuard(kv, schema, declares), showKey);
+      Predicate<List<String>> declares,
+      Map<String, Supplier<TwinRows<?, ?>>> twins) {
+    this(kv, new SchemaGuard(kv, schema, declares), showKey, twins);
   }
 
-  private RowStore(ReplicatedKv kv, SchemaGuard schema, Function<byte[], String> showKey) {
+  private RowStore(
+      ReplicatedKv kv,
+      SchemaGuard schema,
+      Function<byte[], String> showKey,
+      Map<String, Supplier<TwinRows<?, ?>>> twins) {
+    this.twins = twins;
     this.kv = kv;
     this.schema = schema;
     this.showKey = showKey;
@@ -105,11 +116,11 @@ public final class RowStore {
 
   /** This store for a table whose indexes have now been built. */
   public RowStore reopened() {
-    return new RowStore(kv, schema.reopened(), showKey);
+    return new RowStore(kv, schema.reopened(), showKey, twins);
   }
 
   public RowWrite read(Transaction tx, byte[] primaryKey) {
-    return new RowWrite(this, tx, primaryKey);
+    return new RowWrite(this, tx, primaryKey, false);
   }
 
   /**
@@ -121,12 +132,14 @@ public final class RowStore {
     prefetch.rows(tx, () -> Stream.of(primaryKey));
     byte[] stored = tx.get(rowKey(primaryKey));
     if (stored == null) {
+      schema.read(tx).checkHasAllRows();
       return null;
     }
     R old;
     try {
       old = codec.decode(stored);
     } catch (RuntimeException e) {
+      schema.read(tx).checkHasAllRows();
       throw new CodecException("value", rowKey(primaryKey), e);
     }
     R changed = change.apply(old); // may itself write the row
@@ -147,6 +160,20 @@ public final class RowStore {
   /** Not in {@code Table}, which must load beside an older kv-api in order to refuse it. */
   public <T> KvListing<T> own(KvListing<T> listing, Function<byte[], Map<String, Object>> parser) {
     return listing.ownedBy(new RowRemover(this, parser));
+  }
+
+  /** Refuses a writer that could not keep the other table of a migration current. */
+  TwinRows<?, ?> twinsIn(MigrationState state) {
+    Supplier<TwinRows<?, ?>> declared =
+        twins.get(name.equals(state.from()) ? state.to() : state.from());
+    if (declared == null) {
+      throw new SchemaException(
+          name,
+          state
+              + ", so only an instance that declares it with migratedFrom can write. Complete the"
+              + " migration, or roll it back");
+    }
+    return declared.get();
   }
 
   boolean hasStaleEntries() {
@@ -215,6 +242,11 @@ public final class RowStore {
               + "\": "
               + excess.get());
     }
+  }
+
+  /** A primary key for a message. */
+  String show(byte[] primaryKey) {
+    return showKey.apply(primaryKey);
   }
 
   public byte[] primaryKey(byte[] rowKey) {

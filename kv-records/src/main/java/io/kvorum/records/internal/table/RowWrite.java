@@ -7,6 +7,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.Transaction;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
@@ -38,13 +39,20 @@ public final class RowWrite {
   private final Schema schema;
   private final byte @Nullable [] stored;
 
-  RowWrite(RowStore table, Transaction tx, byte[] primaryKey) {
+  /** Null unless the write must also reach the other table of a migration. */
+  private final @Nullable MigrationState migration;
+
+  /**
+   * @param isTwin whether the write follows one of the other table of a migration
+   */
+  RowWrite(RowStore table, Transaction tx, byte[] primaryKey, boolean isTwin) {
     this.table = table;
     this.tx = tx;
     this.primaryKey = primaryKey;
     key = table.rowKey(primaryKey);
     table.prefetch.keys(tx, () -> Stream.of(key));
     schema = table.schema.readToWrite(tx);
+    migration = isTwin ? null : schema.checkHasAllRows().bindingMigration();
     stored = tx.get(key);
   }
 
@@ -74,6 +82,24 @@ public final class RowWrite {
   }
 
   private void write(
+      @Nullable Map<String, Object> old, Map<String, Object> tree, byte[] value, Expiry expiry) {
+    if (migration == null) {
+      writeAlone(old, tree, value, expiry);
+    } else {
+      table
+          .twinsIn(migration)
+          .write(
+              tx,
+              migration,
+              primaryKey,
+              stored,
+              tree,
+              expiry,
+              () -> writeAlone(old, tree, value, expiry));
+    }
+  }
+
+  private void writeAlone(
       @Nullable Map<String, Object> old, Map<String, Object> tree, byte[] value, Expiry expiry) {
     boolean isExpiryChanged =
         old != null
@@ -144,6 +170,24 @@ public final class RowWrite {
   }
 
   List<byte[]> remove(Function<byte[], Map<String, Object>> parser) {
+    if (migration == null) {
+      return removeAlone(parser);
+    }
+    List<byte[]> keys = new ArrayList<>();
+    table
+        .twinsIn(migration)
+        .write(
+            tx,
+            migration,
+            primaryKey,
+            stored,
+            null,
+            Expiry.KEPT,
+            () -> keys.addAll(removeAlone(parser)));
+    return keys;
+  }
+
+  private List<byte[]> removeAlone(Function<byte[], Map<String, Object>> parser) {
     List<RowChange.Entries> changes = new ArrayList<>();
     RowChange change = null;
     for (Index index : schema.indexes.values()) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.call.StaleSnapshotException;
+import io.kvorum.api.internal.listing.RangeReader;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.schema.Schema;
 import java.util.Arrays;
@@ -69,6 +71,30 @@ public final class SchemaGuard {
       lastSeen = schema;
     }
     return schema.checkOpen();
+  }
+
+  /**
+   * Checks the schema in the state that a reader shows. Unlike a write, a read of rows goes on in a
+   * closed table, and may see a moment before the table existed.
+   */
+  Schema checkRead(RangeReader reader) {
+    Schema seen = lastSeen;
+    KeyValue entry = reader.entries(List.of(schemaKey)).get(0);
+    byte[] stored = entry == null ? null : entry.value();
+    if (seen.wasReadFrom(stored)) {
+      return seen.checkHasAllRows();
+    }
+    Schema schema = stored == null ? null : Schema.parse(name, stored);
+    if (schema == null || !schema.continues(seen)) {
+      byte[] newest = kv.get(schemaKey, ReadOptions.linearizable());
+      if (newest == null || !Schema.parse(name, newest).continues(seen)) {
+        throw seen.deleted();
+      }
+      return seen;
+    } else if (!schema.describe().isClosed()) {
+      lastSeen = schema;
+    }
+    return schema.checkHasAllRows();
   }
 
   /** Makes a transaction run again if its snapshot may lack the table or its new indexes. */

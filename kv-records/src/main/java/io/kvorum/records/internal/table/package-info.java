@@ -20,6 +20,8 @@
  *   value := 00 for null | 01, the sort key with each 00 as 00 FF, 00 01
  * }</pre>
  *
+ * <p>In a table that a migration has replaced, each row is the empty object, and expires.
+ *
  * <p>A row has one entry in each index, with the row's expiry. If a path has "[]", the row has an
  * entry for each different value of its elements, and none if the collection is empty or null.
  * These are at most 1,000, with at most 1 MiB of keys and values. With "lower", a text is first

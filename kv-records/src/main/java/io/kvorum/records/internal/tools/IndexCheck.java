@@ -117,6 +117,9 @@ final class IndexCheck {
 
   /** As {@link #run}, but never changes the schema. */
   long compareEntries() {
+    if (schema.isReplaced()) {
+      return 0;
+    }
     long count = pass(this::checkRow, this::tally);
     if (Arrays.stream(buckets).anyMatch(sum -> sum != 0)) {
       pass(row -> {}, this::suspect);

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.records.internal.table;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.FeedHandler;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.MapChange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.call.DefaultRead;
+import io.kvorum.api.internal.listing.RangeReader;
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.schema.Schema;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses a read of a table that was deleted, or that lacks rows because of a migration. A row that
+ * is found is always right, so a usual read checks the schema only if it misses a row.
+ */
+public record ReadCheck(RowStore table) {
+
+  /**
+   * Makes a read by key.
+   *
+   * @param options null to read in the transaction, or by default
+   */
+  public <T extends @Nullable Object> T byKey(
+      @Nullable Transaction tx,
+      @Nullable ReadOptions options,
+      Supplier<T> read,
+      Predicate<T> isFound) {
+    for (Schema known = table.schema.lastSeen(); ; ) {
+      T result;
+      try {
+        result = read.get();
+      } catch (CodecException perhapsReplaced) {
+        table.schema.checkRead(readerOf(tx, options));
+        throw perhapsReplaced;
+      }
+      MigrationState state = known.bindingMigration();
+      if (isFound.test(result) && (state == null || state.allowsUseOf(table.name))) {
+        return result;
+      }
+      Schema now = table.schema.checkRead(readerOf(tx, options));
+      if (Objects.equals(now.incoming, known.incoming)) {
+        return result;
+      }
+      known = now; // the copy may have ended between the two reads
+    }
+  }
+
+  private RangeReader readerOf(@Nullable Transaction tx, @Nullable ReadOptions options) {
+    return options == null && tx != null
+        ? new RangeReader.OfTransaction(tx, false)
+        : new RangeReader.OfStore(table.kv, options == null ? DefaultRead.OPTIONS : options);
+  }
+
+  /** The new table of a migration may have a part of its rows, now or in an earlier state. */
+  RangeReader beforeListing(RangeReader reader) {
+    Schema known = table.schema.lastSeen();
+    boolean isNewest = reader instanceof RangeReader.OfStore of && DefaultRead.is(of.options());
+    if (known.incoming == null || (isNewest && known.bindingMigration() == null)) {
+      return reader;
+    }
+    RangeReader pinned = reader.pinned(Schema.allKeys(table.name));
+    table.schema.checkRead(pinned);
+    return pinned;
+  }
+
+  void atEntry(RangeReader reader, @Nullable KeyValue entry) {
+    if (entry == null || entry.valueLength() == TwinRows.MOVED.length()) {
+      table.schema.checkRead(reader);
+    }
+  }
+
+  /** Keeps a feed from emptying its copy when the table is emptied. */
+  public <K, V> FeedHandler<K, V> guard(FeedHandler<K, V> handler) {
+    RangeReader newest = readerOf(null, ReadOptions.linearizable());
+    return new FeedHandler<>() {
+      @Override
+      public long position() throws Exception {
+        return handler.position();
+      }
+
+      @Override
+      public void reload(Stream<MapChange<K, V>> entries, long position) throws Exception {
+        table.schema.checkRead(newest);
+        handler.reload(entries, position);
+      }
+
+      @Override
+      public void apply(List<MapChange<K, V>> changes, long position) throws Exception {
+        // Of the rows that a migration has replaced, each has an expiry.
+        if (changes.stream().anyMatch(each -> each.isRemoval() || each.expiry().isPresent())) {
+          table.schema.checkRead(newest);
+        }
+        handler.apply(changes, position);
+      }
+    };
+  }
+}
