@@ -353,17 +353,14 @@ public final class KvGroups {
   }
 
   /**
-   * Backs up all groups of {@link #sharded} to a folder, and records a restore point from after the
+   * Backs up all groups of the cluster to a folder, and records a restore point from after the
    * start of this call. {@link KvNode.Builder#restore(Path)} restores all groups together. The
    * backup adds the changes since the last call with this folder. Once a day a full backup is
    * taken, which shares unchanged files. A group hosted by other nodes is copied from one of them.
-   * The first group's data is from just before the restore point. Groups without routes are left
-   * out, with a warning: use {@link KvGroup#backup} for each.
    *
    * @return the time of the restore point
-   * @throws InvalidArgumentException if no routes are defined
    * @throws io.kvorum.api.StoreLockedException if the folder is in use
-   * @throws KvException if it cannot be written
+   * @throws KvException if it cannot be written, or a group is unavailable
    */
   public Instant backup(Path folder) {
     StackReserve.check();

@@ -309,15 +309,21 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Makes the cluster archive every commit of its store in a folder that all nodes reach, such as a
-   * bucket. Call it on every node, at each start. One node then archives the commits, so that
+   * Makes the cluster archive every commit of all its groups in a folder that all nodes reach, such
+   * as a bucket. Call it on every node, at each start. One node then archives the commits, so that
    * {@link Builder#restore(Path, Instant)} can restore any time since the first backup, or one
-   * restore point per minute in a sharded store. Another node takes over when that one is lost.
-   * Every node reports the folder's {@link #backupAge}. This returns at once, and the node stops
-   * taking part when the node or the result is closed. Pass the same folder to {@link
+   * restore point per minute if there are additional groups. Another node takes over when that one
+   * is lost. Every node reports the folder's {@link #backupAge}. The node stops taking part when
+   * the node or the result is closed. Pass the same folder to {@link
    * Builder#checkBackupsBeforeFounding}.
    *
+   * <p>The call first checks whose backups the folder holds, for ten seconds at most. A folder that
+   * cannot be read becomes a {@link ClusterBackup#problem}.
+   *
    * @param every time between two full backups, 1 minute or more
+   * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another history, and
+   *     this store was not restored or recovered from it. The store may have lost its data, so do
+   *     not serve it
    */
   public ClusterBackup keepClusterBackups(Path folder, Duration every) {
     StackReserve.check();

@@ -204,7 +204,7 @@ class GroupRecoveryTest {
       Instant unused =
           GroupsArchiver.once(
               "n1",
-              afterFirstMoment(groups.services().kept(), loseFilesOfB),
+              afterFirstMoment(groups.services().kept(backups), loseFilesOfB),
               backups,
               Scheduler.SYSTEM);
 

@@ -39,9 +39,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private GroupOption group = new GroupOption();
 
-  @Option(
-      names = "--sharded",
-      description = "back up all groups of a sharded store at one restore point")
+  @Option(names = "--sharded", description = "back up all groups at one restore point")
   private boolean sharded;
 
   @Mixin private TlsFiles tls = new TlsFiles();

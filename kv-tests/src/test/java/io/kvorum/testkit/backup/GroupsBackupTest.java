@@ -212,9 +212,6 @@ class GroupsBackupTest {
   void whatCannotBeIsToldBeforeAnythingIsWritten() throws IOException {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = cluster.awaitLeader();
-      assertThatThrownBy(() -> node.groups().backup(backups))
-          .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("no routes are defined");
       open(cluster);
       Instant moment = node.groups().backup(backups);
       KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("new"));
@@ -369,7 +366,8 @@ class GroupsBackupTest {
     }
     BackupReport before = BackupFolder.verify(backups);
     assertThat(before.problems()).isEmpty();
-    assertThat(before.warnings()).singleElement().asString().endsWith("without routes: apart");
+    assertThat(before.warnings()).isEmpty();
+    assertThat(backups.resolve("groups/apart")).isNotEmptyDirectory();
     assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
     assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).hasSize(1);
 

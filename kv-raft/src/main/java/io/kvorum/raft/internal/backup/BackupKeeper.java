@@ -3,10 +3,13 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
@@ -20,6 +23,7 @@ import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
@@ -30,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -65,6 +70,9 @@ public final class BackupKeeper extends ClusterBackup {
   private static final long FAILING_FULL_NANOS = TimeUnit.HOURS.toNanos(1);
   private static final long SITTING_OUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  private static final long CHECK_MILLIS = 10_000;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long PRUNE_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private record Archiver(
@@ -102,6 +110,8 @@ public final class BackupKeeper extends ClusterBackup {
   private long pruneNanos;
   private long seenMoment;
   private boolean isStandingBy;
+  private boolean isOfAll; // for good, once it is set
+  private long searchNanos;
 
   /**
    * Checks the arguments, and asks no bucket.
@@ -129,13 +139,63 @@ public final class BackupKeeper extends ClusterBackup {
     this.retention = retention;
     this.scheduler = scheduler;
     this.candidateNanos = scheduler.nanos();
+    this.searchNanos = candidateNanos;
     this.worker = scheduler.worker("kvorum-" + node + "-backup-keeper", this::run);
   }
 
-  /** Begins to take part; call once. */
-  public void start() {
+  /**
+   * Begins to take part; call once.
+   *
+   * @param timeout how long to wait for the folder, and for a new node to learn its history. What
+   *     is not known by then becomes a {@link #problem}
+   * @throws InvalidArgumentException if the folder shows that this store is not the current one
+   */
+  public void start(Duration timeout) {
+    checkOwner(scheduler.deadline(timeout).atMost(CHECK_MILLIS));
     first.expect();
     worker.start();
+  }
+
+  private void checkOwner(Deadline deadline) {
+    CompletableFuture<Optional<RestorePlan>> reading =
+        CompletableFuture.supplyAsync(
+            this::readPlan, task -> scheduler.start("kvorum-" + node + "-backup-check", task));
+    RestorePlan plan =
+        Blocking.join(
+                scheduler.completeOnTimeout(
+                    reading, Optional.empty(), deadline.remainingMillis(), TimeUnit.MILLISECONDS))
+            .orElse(null);
+    BackupSource source = first.source();
+    while (plan != null && plan.histories().owner().isPresent()) {
+      boolean isCurrent = source.isReady();
+      Lineage lineage = source.lineage();
+      try {
+        FolderOwner.checkNotOutdated(plan, lineage, source.applied());
+        return;
+      } catch (InvalidArgumentException e) {
+        // A replica that is catching up may still learn of the owner's history.
+        if (lineage.current().isPresent() && (isCurrent || deadline.hasPassed())) {
+          throw e;
+        } else if (deadline.hasPassed()) {
+          return;
+        }
+      } catch (IOException | KvException e) {
+        return; // the rounds report it
+      }
+      scheduler.pause(POLL_NANOS, "while checking the backup folder");
+    }
+  }
+
+  private Optional<RestorePlan> readPlan() {
+    try {
+      return Optional.of(new RestorePlan(holdsAll() ? RestorePoint.ofFirst(folder) : folder));
+    } catch (IOException | RuntimeException e) {
+      return Optional.empty(); // the rounds report it
+    }
+  }
+
+  private boolean holdsAll() throws IOException {
+    return RestorePoint.areIn(folder) && !RestorePoints.areSetAside(folder);
   }
 
   /**
@@ -206,24 +266,45 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   private void round() throws IOException {
-    boolean isOfAll = groups.get().hasAdditionalGroups() || first.source().isSharded();
     boolean isReady = first.source().isReady();
     long now = scheduler.nanos();
     readyNanos = isReady ? now : readyNanos;
     if (lock == null && isReady && now - candidateNanos >= 0) {
       campaign();
     }
+    isOfAll = isOfAll || hasAdditionalGroups(isReady);
     BackupStorage.Lock held = lock;
     if (held == null) {
-      observe(isOfAll, isReady);
+      observe(isReady);
     } else if (now - readyNanos > UNREADY_NANOS) {
       resign("this node is not ready");
     } else if (now - committingNanos > FAILING_NANOS || now - soundNanos > FAILING_FULL_NANOS) {
       lastingProblem = problem().orElse(null);
       resign("backups keep failing on this node");
     } else if (isStillHeld(held)) {
-      keep(isOfAll);
+      keep();
     }
+  }
+
+  /* A folder of all groups stays one when the last additional group is removed. */
+  private boolean hasAdditionalGroups(boolean isReady) throws IOException {
+    if (groups.get().knowsAdditionalGroups() || first.source().isSharded()) {
+      return true;
+    } else if (!isReady || scheduler.nanos() - searchNanos < 0) {
+      return false;
+    }
+    searchNanos = scheduler.nanos() + SEARCH_NANOS;
+    if (!groups.get().sources().isEmpty()) {
+      return true;
+    }
+    return holdsAll()
+        && LogRun.file(RestorePoint.ofFirst(folder)).read(LogRun::decode).stream()
+            .anyMatch(run -> isOwn(run.history()));
+  }
+
+  private boolean isOwn(HistoryName history) {
+    return first.source().lineage().histories().stream()
+        .anyMatch(own -> own.id().equals(history.id()));
   }
 
   private void campaign() throws IOException {
@@ -241,6 +322,7 @@ public final class BackupKeeper extends ClusterBackup {
     committingNanos = soundNanos;
     pruneNanos = soundNanos;
     listNanos = soundNanos;
+    searchNanos = soundNanos;
   }
 
   private boolean isStillHeld(BackupStorage.Lock held) throws IOException {
@@ -253,11 +335,11 @@ public final class BackupKeeper extends ClusterBackup {
     }
   }
 
-  private void keep(boolean isOfAll) throws IOException {
+  private void keep() throws IOException {
     Archiver running = archiver;
     if (running == null || (isOfAll && !running.isOfAll())) {
       try {
-        archive(isOfAll);
+        archive();
       } catch (IOException | RuntimeException e) {
         resign("this node cannot start the backup"); // a node of another cluster must not keep the
         // owner out
@@ -276,14 +358,14 @@ public final class BackupKeeper extends ClusterBackup {
         readOldestIfDue();
         pruneIfDue();
       }
-    } else if (!BackupStorage.isBucket(folder) && readRuns(isOfAll).isEmpty()) {
+    } else if (!BackupStorage.isBucket(folder) && readRuns().isEmpty()) {
       listNanos = scheduler.nanos();
     }
     problem = null;
   }
 
-  /* A store that gets routes goes on in its folder, beside the backups of its first group. */
-  private void archive(boolean isOfAll) throws IOException {
+  /* A store that gets additional groups goes on in its folder, beside the backups of its first group. */
+  private void archive() throws IOException {
     closeArchiver();
     boolean holdsAll =
         RestorePoint.areIn(folder) && (isOfAll || !RestorePoints.areSetAside(folder));
@@ -325,11 +407,11 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   /* The age of a node that stands by is that of the folder, so it rises without a keeper too. */
-  private void observe(boolean isOfAll, boolean isReady) throws IOException {
+  private void observe(boolean isReady) throws IOException {
     Instant now = scheduler.now();
     BackupSource source = first.source();
     Commit applied = source.applied();
-    List<LogRun> runs = readRuns(isOfAll);
+    List<LogRun> runs = readRuns();
     if (runs.isEmpty()) {
       return;
     }
@@ -354,7 +436,7 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   /* A folder that is away may come back, but an empty one restores nothing. */
-  private List<LogRun> readRuns(boolean isOfAll) throws IOException {
+  private List<LogRun> readRuns() throws IOException {
     List<LogRun> runs =
         LogRun.file(isOfAll ? RestorePoint.ofFirst(folder) : folder).read(LogRun::decode);
     if (runs.isEmpty() && first.knowsAge() && Files.isDirectory(folder)) {

@@ -50,18 +50,15 @@ public final class GroupsArchiver extends GroupsBackup {
     /** The source from which the node's first group is archived. */
     Archivable first();
 
-    /**
-     * The source of each additional group with routes, by name. A source stays the same while it
-     * works.
-     */
+    /** The source of each additional group, by name. A source stays the same while it works. */
     Map<String, Archivable> sources();
 
-    /** Whether this process knows of routes to additional groups. Never blocks. */
-    default boolean hasAdditionalGroups() {
+    /** Whether this process knows of additional groups without asking. Never blocks. */
+    default boolean knowsAdditionalGroups() {
       return true;
     }
 
-    /** The names of all additional groups that have a replica here, with routes or without. */
+    /** The names of all additional groups that have a replica here. */
     Set<String> hosted();
 
     /** The timeout of calls. */
@@ -247,10 +244,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private void tell(Exception e) {
     if (problem == null) {
       LOG.warn(
-          "{}: the backup of the sharded store to {} is failing: {}",
-          node,
-          folder,
-          DiskError.reason(e));
+          "{}: the backup of all groups to {} is failing: {}", node, folder, DiskError.reason(e));
     }
     problem = failed(e);
   }
@@ -259,8 +253,7 @@ public final class GroupsArchiver extends GroupsBackup {
     return e instanceof KvException known
         ? known
         : new KvException(
-            "the backup of the sharded store to " + folder + " is failing: " + DiskError.reason(e),
-            e);
+            "the backup of all groups to " + folder + " is failing: " + DiskError.reason(e), e);
   }
 
   /* A group that has received keys since the last pass must be archived before the restore
@@ -359,9 +352,8 @@ public final class GroupsArchiver extends GroupsBackup {
     found.removeAll(point.groups());
     if (!omitted.containsAll(found)) {
       LOG.warn(
-          "{}: groups {} are not being backed up to {}, because they are not part of the"
-              + " sharded store (they have no routes). Back up each of these groups to a separate"
-              + " folder",
+          "{}: groups {} of this node are not in the backups in {}: they have not begun yet, or"
+              + " other nodes have separate groups of the same names",
           node,
           found,
           folder);

@@ -70,7 +70,7 @@
  *   groups/NAME/    of each other group
  *   MOMENTS         "kvorum-moments 1\n" and a line for each moment, the oldest first
  *   NEWEST          "kvorum-newest 1\n" timestamp " " [ name { "," name } ] "\n" checksum "\n":
- *                   the last moment, and the groups without routes that were left out then
+ *                   the last moment, and the writer's groups that were left out then
  *   earlier-moments/TIMESTAMP   a page: as MOMENTS, with moments before this one, of 19 digits
  *   UNSHARDED       "kvorum-unsharded 1\n" [ timestamp "\n" ] checksum "\n"
  *   LOCK            held while these are written
@@ -83,10 +83,11 @@
  * there its writer was stopped. Each restore point is a cut, see {@code
  * io.kvorum.raft.internal.cluster.shard}: every transaction that was decided before the cut is
  * committed in all groups, and no group commits at or below it later. So a transaction that is
- * still prepared there was never decided, and a restore aborts it. A keeper whose store gets routes
- * goes on in the same folder; the earlier backups stay at its top, and restore the times up to
- * their {@code END}. Until a restore point after the timestamp in {@code UNSHARDED} is noted, the
- * backups at the top are the current ones again.
+ * still prepared there was never decided, and a restore aborts it. A group without routes shares no
+ * transaction with the others, so its log is only brought to the timestamp. A keeper whose store
+ * gets additional groups goes on in the same folder; the earlier backups stay at its top, and
+ * restore the times up to their {@code END}. Until a restore point after the timestamp in {@code
+ * UNSHARDED} is noted, the backups at the top are the current ones again.
  *
  * <p>Pages are written in a bucket, from feature level 4 on. Each page, and {@code MOMENTS}, begins
  * with a restore point of the page before it. A repeated restore point counts once.

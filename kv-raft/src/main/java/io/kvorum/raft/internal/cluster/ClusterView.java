@@ -195,6 +195,25 @@ public final class ClusterView {
 
   // ---- configurations --------------------------------------------------------------------------
 
+  /**
+   * The additional groups that are placed or that a replica reports, unless they have not begun.
+   */
+  public Set<String> begunGroups() {
+    return select(names(), name -> !named(name).isEmpty() || !placed(name).getFounding());
+  }
+
+  /** Whether several groups have this name, and none of them is placed. */
+  public boolean isAmbiguous(String name) {
+    return named(name).size() > 1 && !catalog.groups().containsKey(name);
+  }
+
+  /** Whether every node has listed its groups. */
+  public boolean isComplete() {
+    return members.keySet().stream()
+        .map(node -> statuses.get(node))
+        .allMatch(status -> status != null && !status.getId().isEmpty());
+  }
+
   private Set<String> names() {
     Set<String> names = new TreeSet<>(catalog.groups().keySet());
     names.addAll(configurations.keySet());

@@ -179,7 +179,8 @@ final class FolderCheck {
       problem(folder, RestorePoints.file(folder) + " lists no restore point");
     }
     if (!restorePoints.omitted().isEmpty()) {
-      warnings.add(folder + " does not hold the groups without routes: " + restorePoints.omitted());
+      warnings.add(
+          folder + " does not hold these groups of the keeper's node: " + restorePoints.omitted());
     }
     Map<Path, List<Span>> groups = new HashMap<>();
     List<Span> spans = new ArrayList<>();

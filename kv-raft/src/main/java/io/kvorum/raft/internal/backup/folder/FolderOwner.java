@@ -102,18 +102,10 @@ public final class FolderOwner {
     if (newest == null) {
       return;
     }
+    checkOrigin(plan, newest, lineage, state);
     HistoryName owner = newest.history();
     HistoryName writer = HistoryName.of(lineage);
-    boolean isRelated =
-        (!owner.isNone() && owner.root().equals(writer.root()))
-            || comesFromUnnamed(plan, lineage, state, owner.isNone());
-    if (!isRelated) {
-      throw refusal(
-          plan.folder(),
-          "cannot be used for new backups: it holds the backups of another group, up to "
-              + CommitTimes.time(newest.commit().timestamp())
-              + ". If this group has lost its data, restore it from those backups");
-    } else if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
+    if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
       throw unassigned(
           plan.folder(),
           writer,
@@ -132,6 +124,52 @@ public final class FolderOwner {
     }
   }
 
+  /**
+   * Refuses a group that does not own a folder, was not assigned it, and was not restored or
+   * recovered since the owner began. Such a group may serve other data than its users expect.
+   *
+   * @throws InvalidArgumentException naming the folder
+   */
+  public static void checkNotOutdated(RestorePlan plan, Lineage lineage, Commit state)
+      throws IOException {
+    Point newest = plan.histories().owner().orElse(null);
+    if (newest == null) {
+      return;
+    }
+    checkOrigin(plan, newest, lineage, state);
+    HistoryName owner = newest.history();
+    HistoryName writer = HistoryName.of(lineage);
+    if (!owner.isNone()
+        && !owner.equals(writer)
+        && writer.beginTs() <= owner.beginTs()
+        && !plan.histories().isAssignedTo(writer)) {
+      throw unassigned(
+          storeOf(plan.folder()),
+          writer,
+          takenOver(owner) + " (kv restore gives you that group's data)");
+    }
+  }
+
+  private static void checkOrigin(RestorePlan plan, Point owner, Lineage lineage, Commit state)
+      throws IOException {
+    HistoryName history = owner.history();
+    if ((history.isNone() || !history.root().equals(HistoryName.of(lineage).root()))
+        && !comesFromUnnamed(plan, lineage, state, history.isNone())) {
+      throw new InvalidArgumentException(
+          plan.folder()
+              + " holds the backups of another group, up to "
+              + CommitTimes.time(owner.commit().timestamp())
+              + ". If this group has lost its data, stop it and run kv restore into an empty"
+              + " directory. Otherwise choose another folder for its backups: kv backups assign"
+              + " moves a folder only between a cluster and its restored copies");
+    }
+  }
+
+  private static String takenOver(HistoryName owner) {
+    return "is now used by a group that was restored or recovered at "
+        + CommitTimes.time(owner.beginTs());
+  }
+
   private static boolean isGivenBack(RestorePlan plan) throws IOException {
     Path store = storeOf(plan.folder());
     return plan.folder().equals(RestorePoint.ofFirst(store)) && RestorePoints.areSetAside(store);
@@ -141,9 +179,7 @@ public final class FolderOwner {
       throws IOException {
     Path folder = plan.folder();
     HistoryName history = writer.history();
-    String continued =
-        "is now used by a group that was restored or recovered at "
-            + CommitTimes.time(owner.beginTs());
+    String continued = takenOver(owner);
     if (history.isNone()
         || !plan.histories().points().stream().allMatch(point -> areOrdered(point, writer))) {
       throw refusal(folder, continued);

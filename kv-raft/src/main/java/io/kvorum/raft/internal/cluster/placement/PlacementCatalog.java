@@ -5,6 +5,7 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementProto;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -40,6 +41,14 @@ public record PlacementCatalog(long version, PlacementProto content) {
   /** The content without all that is about nodes and groups, and without a pause. */
   public PlacementProto settingsOnly() {
     return PlacementProto.newBuilder().setRepairMillis(content.getRepairMillis()).build();
+  }
+
+  /** The {@link #settingsOnly settings}, and those of these groups that are placed, on one node. */
+  public PlacementProto restored(Set<String> groups, String node, String address) {
+    PlacementProto.Builder next = settingsOnly().toBuilder();
+    PlacementProto.Group alone = PlacementProto.Group.newBuilder().putVoters(node, address).build();
+    groups.stream().filter(content::containsGroups).forEach(name -> next.putGroups(name, alone));
+    return next.build();
   }
 
   /** The groups that are placed, by name. */

@@ -30,8 +30,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the data directory of a replica from a backup, before its first start. The directory is
@@ -136,12 +139,13 @@ public final class RestoredDirectory {
     BlobStore blobs = BlobStore.open(root.resolve("parts"));
     Commit last;
     if (moment == null) {
-      last = writeGroup(blobs, source, upTo, false);
+      last = writeGroup(blobs, source, upTo, null);
     } else {
       for (String name : moment.groups()) {
         writeAdditional(name, blobs, RestorePoint.of(source, name), moment.ts());
       }
-      Commit first = writeGroup(blobs, RestorePoint.ofFirst(source), moment.firstTs(), true);
+      Commit first =
+          writeGroup(blobs, RestorePoint.ofFirst(source), moment.firstTs(), moment.groups());
       last = new Commit(moment.ts(), first.position());
     }
     new Audit(settings.self().id(), settings.cluster(), settings.node().scheduler())
@@ -164,15 +168,17 @@ public final class RestoredDirectory {
     try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
       lock.mark();
       Commit unused =
-          new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, true);
+          new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, Set.of());
     }
     ReplicaIdentity.write(folder.path(), ofGroup);
     PeerAddress self = settings.self(); // the start puts in where it listens then
     folder.begin(self.id() + "=" + self.withPort(Math.max(1, self.port())).address());
   }
 
-  private Commit writeGroup(BlobStore blobs, Path source, long upTo, boolean isOfMany)
+  /* The additional groups that are restored with this one; null unless it is a restore point's. */
+  private Commit writeGroup(BlobStore blobs, Path source, long upTo, @Nullable Set<String> others)
       throws IOException {
+    boolean isOfMany = others != null;
     StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
     try (CheckpointableStore store =
         settings.node().environment().store(root.resolve("store"), options)) {
@@ -185,18 +191,23 @@ public final class RestoredDirectory {
           root,
           settings.cluster(),
           isOfMany ? upTo : last.timestamp(),
-          forgetPlacement(store),
+          placeHere(store, Objects.requireNonNullElse(others, Set.of())),
           settings.node().scheduler());
       return last;
     }
   }
 
-  /* The new cluster has other nodes. Its placement adopts the groups that were restored. */
-  private static List<Request> forgetPlacement(CheckpointableStore store) {
+  /* The new cluster has other nodes. Its placement goes on with the groups that were restored. */
+  private List<Request> placeHere(CheckpointableStore store, Set<String> restored) {
+    PeerAddress self = settings.self().withPort(Math.max(1, settings.self().port()));
     return StateReads.placement(store).stream()
         .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
         .<Request>map(
-            old -> new Request.Routes(old.version(), old.settingsOnly().toByteArray(), true))
+            old ->
+                new Request.Routes(
+                    old.version(),
+                    old.restored(restored, self.id(), self.address()).toByteArray(),
+                    true))
         .toList();
   }
 

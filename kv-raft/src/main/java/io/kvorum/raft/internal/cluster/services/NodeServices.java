@@ -250,7 +250,7 @@ public final class NodeServices implements NodeExtension {
   public Instant backup(Path folder) {
     Preconditions.notNull(folder, "folder");
     first.state().lifecycle().check();
-    return GroupsArchiver.once(context.id(), kept(), folder, context.scheduler());
+    return GroupsArchiver.once(context.id(), kept(folder), folder, context.scheduler());
   }
 
   /** See {@link io.kvorum.raft.KvGroups#keepBackups}. */
@@ -261,7 +261,7 @@ public final class NodeServices implements NodeExtension {
     firstAdmin.backups().takeOver(folder, every, true);
     GroupsArchiver kept =
         GroupsArchiver.keep(
-            context.id(), kept(), folder, every, keptBackups::remove, context.scheduler());
+            context.id(), kept(folder), folder, every, keptBackups::remove, context.scheduler());
     keptBackups.add(kept);
     return kept;
   }
@@ -275,14 +275,17 @@ public final class NodeServices implements NodeExtension {
         new BackupKeeper(
             context.id(),
             firstAdmin.backups(),
-            this::kept,
+            () -> kept(folder),
             folder,
             every,
             retention,
             context.scheduler());
+    keeper.start(context.settings().requestTimeout());
     keepers.removeIf(BackupKeeper::isClosed);
     keepers.add(keeper);
-    keeper.start();
+    if (first.state().lifecycle().isClosing()) { // the node has missed it
+      keeper.close();
+    }
     return keeper;
   }
 
@@ -313,13 +316,15 @@ public final class NodeServices implements NodeExtension {
                     "the requested bucket is not this cluster's backup bucket; a node can read only the bucket that is configured for its cluster's backups"));
   }
 
-  /** The groups as a new backup sees them. */
-  public KeptGroups kept() {
+  /** The groups as a new backup into a folder sees them; null if another process writes it. */
+  public KeptGroups kept(@Nullable Path folder) {
     return new KeptGroups(
         firstAdmin.backups(),
         name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
         replicas.additional().keySet(),
         sharding,
+        monitor,
+        folder,
         context.settings().requestTimeout());
   }
 

@@ -43,7 +43,9 @@ final class RouteCalls {
         threads,
         call -> ResultProto.newBuilder().putAllFacts(status.get()));
     dispatcher.onCall(
-        KindCase.MOMENT, threads, call -> restorePoint(groups.kept(), call.getMoment(), ticker));
+        KindCase.MOMENT,
+        threads,
+        call -> restorePoint(groups.kept(null), call.getMoment(), ticker));
     dispatcher.onAuditedCall(
         KindCase.GROUP_STEP, threads, (call, origin) -> take(groups, call.getGroupStep(), origin));
     dispatcher.onAuditedCall(
@@ -129,14 +131,14 @@ final class RouteCalls {
   private static ResultProto.Builder restorePoint(
       KeptGroups groups, boolean isWanted, Ticker ticker) {
     ResultProto.Builder result = ResultProto.newBuilder();
-    Collection<String> routed = groups.routed();
+    Collection<String> held = groups.names();
     if (isWanted) {
       RestorePoint point = groups.restorePoint(ticker.deadline(groups.timeout()));
       result.setTimestamp(point.ts()).setOldest(point.firstTs());
-      routed = point.groups();
+      held = point.groups();
     }
     groups.hosted().forEach(name -> result.putFacts(name, ""));
-    routed.forEach(name -> result.putFacts(name, "routes"));
+    held.forEach(name -> result.putFacts(name, "routes"));
     return result;
   }
 

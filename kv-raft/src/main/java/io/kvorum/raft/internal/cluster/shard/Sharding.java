@@ -50,6 +50,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -368,22 +370,45 @@ public final class Sharding {
   }
 
   /**
-   * A moment that is the same in all groups, and at which the routes matched the ranges that the
-   * groups held.
+   * A moment that is the same in all groups with routes, and at which the routes matched the ranges
+   * that the groups held. It is later than all earlier commits of the other groups.
    *
+   * @param unrouted the other additional groups
    * @throws UnavailableException if there is none before the deadline
    */
-  public RestorePoint restorePoint(Deadline deadline) {
+  public RestorePoint restorePoint(Set<String> unrouted, Deadline deadline) {
     while (true) {
-      RouteTable before = catalog.requireNewest(deadline);
+      Optional<RouteTable> before = catalog.awaitNewest(deadline);
+      if (before.isEmpty() || !unrouted.isEmpty()) {
+        long newest = 0;
+        for (String name : unrouted) {
+          newest = Math.max(newest, shards.get(name).access().timestamps().awaitNewest(deadline));
+        }
+        push(before.map(table -> table.groups().iterator().next()).orElse(FIRST), newest, deadline);
+      }
       long firstTs = first.readTimestamps().awaitNewest(deadline);
-      long ts = shards.globalTimestamps().awaitNewest(deadline);
-      if (catalog.requireNewest(deadline).version() == before.version()) {
+      long ts = before.isEmpty() ? firstTs : shards.globalTimestamps().awaitNewest(deadline);
+      unrouted.forEach(name -> push(name, ts, deadline));
+      if (catalog
+          .awaitNewest(deadline)
+          .map(RouteTable::version)
+          .equals(before.map(RouteTable::version))) {
+        SortedSet<String> groups = new TreeSet<>(unrouted);
+        before.ifPresent(table -> groups.addAll(table.additionalGroups()));
         return new RestorePoint(
-            ts, before.hasFirst() ? ts : firstTs, new TreeSet<>(before.additionalGroups()));
+            ts, before.filter(RouteTable::hasFirst).isPresent() ? ts : firstTs, groups);
       }
       scheduler.pause(MOVING_NANOS, "while moving keys");
     }
+  }
+
+  /* The log of an idle group also comes up to the present. */
+  private void push(String group, long ts, Deadline deadline) {
+    Boolean unused =
+        Waiting.until(
+            deadline,
+            shards.pushes().push(shards.get(group).access(), ts, deadline),
+            (why, cause) -> new UnavailableException("group " + group + ": " + why, cause));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#underWay}. */
