@@ -51,16 +51,24 @@ public final class Schedule {
    * of that day keeps its rhythm through both changes.
    *
    * <p>Sunday is 0 or 7, and Monday is 1. Quartz numbers the days differently, so use their names.
-   * A step starts again in each hour or day: a step of 90 minutes matches only minute 0.
+   * A step starts again in each hour or day; {@link #every} gives an even interval.
    *
-   * @throws InvalidArgumentException if the expression is malformed or matches no date. The day of
-   *     the month cannot have {@code L} or {@code W} in a list, or {@code W} after the 27th. If
-   *     five fields restrict both kinds of day, neither may begin with {@code *}
+   * @throws InvalidArgumentException if the expression is malformed, matches no date, or has a step
+   *     that is longer than its field. The day of the month cannot have {@code L} or {@code W} in a
+   *     list, or {@code W} after the 27th. If five fields restrict both kinds of day, neither may
+   *     begin with {@code *}
    */
   public static Schedule cron(String expression, ZoneId zone) {
     String fields =
         Preconditions.notNull(expression, "expression").replaceAll("[\\s\\h]+", " ").strip();
     CronTimes times = new CronTimes(fields, Preconditions.notNull(zone, "zone"));
+    if (times.hasOverlongStep()) {
+      throw new InvalidArgumentException(
+          "the cron expression \""
+              + fields
+              + "\" has a step that is longer than its field, and would match only its first value;"
+              + " use Schedule.every for an interval such as 90 minutes");
+    }
     return new Schedule(fields + " " + zone.getId(), times::next);
   }
 

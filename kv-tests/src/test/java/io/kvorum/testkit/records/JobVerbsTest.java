@@ -419,6 +419,19 @@ class JobVerbsTest {
   }
 
   @Test
+  void aStoredScheduleWithAnOverlongStepKeepsRunning() throws Exception {
+    queue.putRecurring("old", Schedule.every(HOUR), ANY);
+    kv.map("q/recurring/", Codec.utf8(), Codec.utf8())
+        .merge("old", "*/90 * * * * Z", (stored, cron) -> stored.replace("every PT1H", cron));
+    try (Workers unused = queue.work(1, ran::add)) {
+      for (int hours : List.of(1, 2)) {
+        advance(HOUR);
+        await(() -> ran.size() == hours);
+      }
+    }
+  }
+
+  @Test
   void aScheduleThatCannotBeReadStopsNoOther() throws Exception {
     List.of("bad", "good").forEach(name -> queue.putRecurring(name, Schedule.every(HOUR), ANY));
     kv.put(

@@ -42,7 +42,7 @@ class ScheduleTest {
       0 0 1-31/2 * MON | UTC | 2027-01-01T00:00 | 01-03T00:00 01-04T00:00 01-05T00:00
       0 */60 * * * *  | UTC | 2027-01-01T00:00 | 01-01T01:00 01-01T02:00
       */60 */24 * * * | UTC | 2027-01-01T00:00 | 01-02T00:00 01-03T00:00
-      0 */90 * * * *  | UTC | 2027-01-01T00:00 | 01-01T01:00 01-01T02:00
+      0 */60 * * * *  | UTC | 2027-01-01T00:00 | 01-01T01:00 01-01T02:00
       0 9 * * SUN-SUN | UTC | 2027-01-01T00:00 | 01-03T09:00 01-10T09:00
       0 9 * * SUN/3   | UTC | 2027-01-01T00:00 | 01-02T09:00 01-03T09:00 01-06T09:00
       0 9 * * 7/2     | UTC | 2027-01-01T00:00 | 01-03T09:00 01-10T09:00
@@ -123,6 +123,17 @@ class ScheduleTest {
     assertThatThrownBy(() -> Schedule.cron(expression, ZoneOffset.UTC))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining('"' + expression + '"');
+  }
+
+  @Test
+  void aStepMayFillItsFieldButNotExceedIt() {
+    assertThat(Schedule.cron("*/60 */60 */24 */31 */12 *", ZoneOffset.UTC).next(Instant.EPOCH))
+        .isEqualTo("1971-01-01T00:00:00Z");
+    for (String expression : List.of("*/90 * * * *", "0 0/36 * * *", "@daily || 0 0 */45 * *")) {
+      assertThatThrownBy(() -> Schedule.cron(expression, ZoneOffset.UTC))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("Schedule.every");
+    }
   }
 
   @Test

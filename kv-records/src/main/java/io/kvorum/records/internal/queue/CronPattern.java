@@ -64,6 +64,7 @@ final class CronPattern {
   private final BitSet hours;
   private final BitSet months;
   private final Predicate<LocalDate> days;
+  private boolean hasOverlongStep; // set during construction
 
   /**
    * Takes an expression whose fields are separated by single spaces.
@@ -85,6 +86,11 @@ final class CronPattern {
     hours = values(fields[minute + 1], Field.HOUR);
     months = values(fields[minute + 3], Field.MONTH);
     days = days(fields[minute + 2], fields[minute + 4]);
+  }
+
+  /** Whether a step is longer than its field, such as 90 minutes. It matches only its start. */
+  boolean hasOverlongStep() {
+    return hasOverlongStep;
   }
 
   /** The first match after a whole second; empty if no date matches. */
@@ -194,7 +200,7 @@ final class CronPattern {
     return wraps ? ends[0] + "-7,0-" + ends[1] : range;
   }
 
-  private static BitSet values(String list, Field field) {
+  private BitSet values(String list, Field field) {
     BitSet values = new BitSet();
     for (String text : list.split(",", -1)) {
       Matcher item = ITEM.matcher(text);
@@ -206,6 +212,7 @@ final class CronPattern {
       int last =
           item.group(2) != null ? field.valueOf(item.group(2)) : isOpen ? field.max() : first;
       int step = item.group(3) == null ? 1 : number(item.group(3), 1, 1_000_000);
+      hasOverlongStep |= step > field.max() - field.min() + 1;
       if (first > last) {
         throw new IllegalArgumentException(
             "the range " + text + " ends before it starts; write it as two ranges");

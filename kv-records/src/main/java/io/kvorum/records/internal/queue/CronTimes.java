@@ -50,6 +50,11 @@ public final class CronTimes {
     }
   }
 
+  /** See {@link CronPattern#hasOverlongStep}. */
+  public boolean hasOverlongStep() {
+    return patterns.stream().anyMatch(CronPattern::hasOverlongStep);
+  }
+
   /** Splits {@code 0|30 9|17 * * *} into {@code 0 9 * * *} and {@code 30 17 * * *}. */
   private static Stream<String> alternatives(String expression) {
     List<String[]> fields =

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -119,7 +120,7 @@ public final class RecurringJobs {
                 && before != null
                 && (old.schedule().equals(wanted.schedule()) || before.nextMillis() <= now)
             ? before
-            : new Progress(next(schedule, from), last, from);
+            : new Progress(next(schedule::next, from), last, from);
     if (!wanted.equals(old) || !progress.equals(before)) {
       QueueStore.allOrNothing(
           tx,
@@ -206,7 +207,7 @@ public final class RecurringJobs {
     long next;
     try {
       definition = Definition.parse(found.get(0).value());
-      Schedule schedule = parse(definition.schedule());
+      UnaryOperator<Instant> schedule = parse(definition.schedule());
       if (committed != 0) {
         // This clock or the writer's is wrong, and the cluster's decides. A fast worker has run the
         // first occurrence early. While it goes on writing, the second never becomes due.
@@ -253,16 +254,17 @@ public final class RecurringJobs {
     }
   }
 
-  private static Schedule parse(String text) {
+  /* Releases before 0.11 have stored cron steps that Schedule refuses. */
+  private static UnaryOperator<Instant> parse(String text) {
     if (text.startsWith(EVERY)) {
-      return Schedule.every(Duration.parse(text.substring(EVERY.length())));
+      return Schedule.every(Duration.parse(text.substring(EVERY.length())))::next;
     }
     int zone = text.lastIndexOf(' ');
-    return Schedule.cron(text.substring(0, zone), ZoneId.of(text.substring(zone + 1)));
+    return new CronTimes(text.substring(0, zone), ZoneId.of(text.substring(zone + 1)))::next;
   }
 
-  private static long next(Schedule schedule, long afterMillis) {
-    return schedule.next(Instant.ofEpochMilli(afterMillis)).toEpochMilli();
+  private static long next(UnaryOperator<Instant> schedule, long afterMillis) {
+    return schedule.apply(Instant.ofEpochMilli(afterMillis)).toEpochMilli();
   }
 
   private List<byte[]> keys(String name) {
