@@ -157,7 +157,9 @@ function replica(group, { id, error }) {
   if (lag === undefined) return "";
   if (lag === null) return quiet("unknown");
   if (group.leader === id) return badge("leader", "accent");
-  return el("span", {}, error ? "silent " : "follower ", quiet(`lag ${count(lag)}`));
+  const isKnown = !!group.leader && group.lags[group.leader] !== null;
+  const role = error ? "silent " : "follower ";
+  return el("span", {}, role, quiet(`lag ${isKnown ? count(lag) : "unknown"}`));
 }
 
 /** @param {Survey} survey */
