@@ -4,6 +4,7 @@ package io.kvorum.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.console.WebConsole;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.tools.Connector;
@@ -63,6 +64,21 @@ final class ConsoleTest {
 
   private static String get(String path) throws IOException {
     return send(console, "GET " + path, OWN_HOST);
+  }
+
+  @Test
+  void theListOfTablesShowsThePhaseOfAMigration() throws Exception {
+    record Item(long id) {}
+    ReplicatedKv kv = group.kv();
+    Table<Long, Item> old = Table.builder("items", Item.class, "id", Long.class).open(kv);
+    Table.builder("items-2", Item.class, "id", Long.class)
+        .migratedFrom(old, same -> same, same -> same)
+        .open(kv)
+        .migration()
+        .start();
+
+    assertThat(get("/@/api/tables?prefix=items"))
+        .contains("migration from items to items-2: ready");
   }
 
   @Test

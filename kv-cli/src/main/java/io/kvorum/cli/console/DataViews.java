@@ -312,6 +312,7 @@ record DataViews(Connection connection) {
             .toList();
     return object()
         .with("name", table.name())
+        .with("migration", table.migration() == null ? null : table.migration().summary())
         .with("key", table.keyField())
         .with("keyForm", table.fields().isEmpty() ? null : formOf(keyField(table)))
         .with("isClosed", table.isClosed())

@@ -46,7 +46,7 @@ public final class TablesCommand extends ListingCommand {
       Schemas schemas = Schemas.of(cluster.kv());
       tables = schemas.list().stream().filter(found -> !found.isQueue()).toList();
       for (Description table : tables) {
-        prefixes.add(schemas.rows(table.name()).range().start());
+        prefixes.add(table.rowKeys().start());
         prefixes.add(table.keys().start());
         backfills.add(schemas.backfills(table));
       }
@@ -95,13 +95,7 @@ public final class TablesCommand extends ListingCommand {
       }
       MigrationState migration = table.migration();
       if (migration != null) {
-        lines.add(
-            "  migration from "
-                + migration.from()
-                + " to "
-                + migration.to()
-                + ": "
-                + migration.phaseInWords());
+        lines.add("  " + migration.summary());
       }
       for (Description.Backfill backfill : backfills) {
         lines.add(

@@ -30,7 +30,7 @@ import { panel, poll } from "./panel.js";
 /**
  * @typedef {{name: string, fields: string[], isUnique: boolean, isReady: boolean}} Index
  * @typedef {{name: string, key: string, keyForm: string | null, isClosed: boolean,
- *   indexes: Index[], fields: {name: string, type: string}[]}} Schema
+ *   migration: string | null, indexes: Index[], fields: {name: string, type: string}[]}} Schema
  * @typedef {{prefix: string, keys: number, bytes: number, isEstimate: boolean}} Prefix
  * @typedef {{ref: string, key: string, expiry: string | null}} Item
  * @typedef {Item & {bytes: number, value: string | null}} Entry
@@ -85,8 +85,15 @@ const wholeLink = (view, query, texts) =>
 const tables = (query, { items, next }) => [
   table(
     ["Table", "Primary key", "Fields", "Indexes"],
-    items.map(({ name, key, isClosed, fields, indexes }) => [
-      el("span", {}, link(name, "rows", { table: name }), " ", isClosed && badge("closed", "bad")),
+    items.map(({ name, key, isClosed, migration, fields, indexes }) => [
+      el(
+        "span",
+        {},
+        link(name, "rows", { table: name }),
+        " ",
+        isClosed && badge("closed", "bad"),
+        migration && quiet(migration),
+      ),
       key,
       fields.map((field) => field.name).join(", "),
       indexes.map((index) => index.name).join(", "),
@@ -178,7 +185,8 @@ export function rows(query) {
       : note(`${label} is not built yet.`);
   }
   /** @param {Schema} schema */
-  const definition = ({ key, keyForm, isClosed, fields, indexes }) => [
+  const definition = ({ key, keyForm, isClosed, migration, fields, indexes }) => [
+    migration && el("p", {}, quiet(migration)),
     isClosed &&
       el("p", {}, badge("closed", "bad"), " An undo or an import keeps the application out."),
     el(

@@ -82,6 +82,11 @@ public record Description(
    */
   public record Backfill(String name, long rows, boolean isComplete) {}
 
+  /** The keys in which a table stores its rows. */
+  public KeyRange rowKeys() {
+    return KeyRange.prefix((name + "/row/").getBytes(UTF_8));
+  }
+
   /** The keys in which a table stores the progress of its backfills. */
   public KeyRange backfillKeys() {
     return KeyRange.prefix(backfillKey(name, ""));

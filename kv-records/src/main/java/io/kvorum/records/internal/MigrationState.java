@@ -49,6 +49,11 @@ public record MigrationState(String from, String to, Phase phase, String run) {
     return phase.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
+  /** For a list of tables. */
+  public String summary() {
+    return "migration from " + from + " to " + to + ": " + phaseInWords();
+  }
+
   @Override
   public String toString() {
     return "the migration from \"" + from + "\" to \"" + to + "\" is " + phaseInWords();

@@ -124,7 +124,7 @@ public record Scalar<T>(
   }
 
   /** Also reads an exponent beyond an int, which Java 17 prints but does not parse. */
-  public static BigDecimal decimal(String text) {
+  private static BigDecimal decimal(String text) {
     int mark = text.length() - "E+2147483648".length();
     if (!text.startsWith("E+", mark) || !text.matches("-?[0-9.]+E\\+[0-9]+")) {
       return new BigDecimal(text);

@@ -194,9 +194,10 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
    * The rows of a table. A closed table can be read, but not through an index.
    *
    * @throws io.kvorum.api.InvalidArgumentException if there is no such table
+   * @throws io.kvorum.records.SchemaException if it lacks rows because of a migration
    */
   public Rows rows(String table) {
-    return new Rows(kv, options, table(table));
+    return new Rows(kv, options, table(table).checkHasAllRows());
   }
 
   /** The rows of the table whose schema this entry is, as in a file. Reads nothing. */
