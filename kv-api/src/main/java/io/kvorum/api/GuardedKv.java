@@ -4,6 +4,7 @@ package io.kvorum.api;
 import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Preconditions;
@@ -102,6 +103,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   @Override
   public ListingReads listingReads() {
     return StoreInternals.of(kv).listingReads();
+  }
+
+  @Override
+  public MapPrefixes mapPrefixes() {
+    return StoreInternals.of(kv).mapPrefixes();
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
@@ -37,10 +38,13 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code replace}, {@code compute} and {@code merge} keep the expiry of the value, unless they
  * are given a time to live. {@code put} replaces both the value and its expiry.
  *
- * <p>The prefix of a map must not begin with the prefix of another map; end each prefix with a
- * separator, such as a slash. A value is never null. If bytes in the store cannot be decoded, the
- * call ends with {@link CodecException}, which names the key. In a listing, only the {@link
- * KvEntry} in question throws it.
+ * <p>An edit of a JSON value keeps the stored members that the codec skips, such as the fields of a
+ * newer version. Edits are the calls that read a value and write it again; {@code put} is none. An
+ * edit throws {@link CodecException} if it changes a list element that has such members.
+ *
+ * <p>A value is never null. If bytes in the store cannot be decoded, the call ends with {@link
+ * CodecException}, which names the key. In a listing, only the {@link KvEntry} in question throws
+ * it.
  *
  * <p>Two values match if they have the same encoding, so their class needs no {@code equals}. They
  * also match if they are equal both by {@code equals} and in all fields, such as records with a set
@@ -261,10 +265,9 @@ public final class KvMap<K, V> {
    * Writes a value if the key has the expected value; returns false otherwise.
    *
    * <p>A stored value in another format matches if the codec decodes it and then encodes it as it
-   * does {@code expected}. Fields that the codec skips are lost, as with {@code put}. A change in
-   * them, or in the order of a set or map, fails the comparison only if {@code expected} is the
-   * object that this thread's last {@link #get} returned. {@link #replaceIfVersion} notices every
-   * change.
+   * does {@code expected}. A change in fields that the codec skips, or in the order of a set or
+   * map, fails the comparison only if {@code expected} is the object that this thread's last {@link
+   * #get} returned. {@link #replaceIfVersion} notices every change.
    */
   public boolean replace(K key, V expected, V value) {
     return compare(
@@ -360,8 +363,15 @@ public final class KvMap<K, V> {
     return kv.delete(key);
   }
 
-  /** Removes all entries, as one commit if they are in one group. */
+  /**
+   * Removes all entries, as one commit if they are in one group. If the prefix could be the
+   * beginning of a table's name, such as "user", the call first reads all keys.
+   *
+   * @throws InvalidArgumentException if a table, a queue, or another map of this node or client
+   *     lies within the prefix
+   */
   public Commit clear() {
+    MapPrefixes.checkRemovable(kv, format.prefix());
     return kv.deletePrefix(format.prefix());
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.CallCursor;
@@ -532,11 +533,28 @@ public interface ReplicatedKv {
    * Returns the keys with this prefix as a map with keys and values of your own types. It costs
    * nothing to create.
    *
-   * @param prefix the beginning of all keys of the map, such as "users/"; no other map may have a
-   *     prefix that begins with it
+   * @param prefix the beginning of all keys of the map, such as "users/"; end it with a separator
+   * @throws InvalidArgumentException if this node or client has opened a map, table or queue with
+   *     another prefix, and one of the two begins with the other. The maps of other processes are
+   *     not seen
    */
   default <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
-    return new KvMap<>(this, new MapFormat<>(prefix, keys, values));
+    MapFormat<K, V> format = new MapFormat<>(prefix, keys, values);
+    StoreInternals.of(this).mapPrefixes().add(format.prefix());
+    return new KvMap<>(this, format);
+  }
+
+  /**
+   * As {@link #map}, for a prefix that overlaps that of another map. Use it to read maps that are
+   * stored so, and to copy them apart. The outer map shows the entries of the inner one too, and
+   * refuses {@link KvMap#clear}.
+   *
+   * @since 0.11
+   */
+  default <K, V> KvMap<K, V> overlappingMap(String prefix, Codec<K> keys, Codec<V> values) {
+    MapFormat<K, V> format = new MapFormat<>(prefix, keys, values);
+    StoreInternals.of(this).mapPrefixes().addOverlapping(format.prefix());
+    return new KvMap<>(this, format);
   }
 
   /**

@@ -240,7 +240,7 @@ class QueuesCommandTest {
       assertThat(run(MEMBER, 2, bad)).isNotBlank();
     }
     node.kv()
-        .map("q/", Codec.utf8(), Codec.utf8())
+        .overlappingMap("q/", Codec.utf8(), Codec.utf8())
         .merge("schema", "{\"undo\":\"merge\",", (schema, mark) -> mark + schema.substring(1));
     assertThat(run(MEMBER, 1, "retry q a")).contains("kv undo");
     assertThat(run(READER, 0, "")).contains("dead letters 1", "closed by kv undo");

@@ -56,4 +56,6 @@ public interface StoreInternals extends ReadCounts {
   @Nullable LeaseLog leaseLog();
 
   ListingReads listingReads();
+
+  MapPrefixes mapPrefixes();
 }

@@ -117,6 +117,11 @@ public final class WrappedStore implements StoreInternals {
   }
 
   @Override
+  public MapPrefixes mapPrefixes() {
+    return wrapped().map(StoreInternals::mapPrefixes).orElseGet(MapPrefixes::new);
+  }
+
+  @Override
   public long reads(Way way) {
     return wrapped().map(store -> store.reads(way)).orElse(0L);
   }

@@ -88,7 +88,7 @@ final class MirrorPromises {
         refused(
             InvalidArgumentException.class,
             "another map",
-            () -> mirror.moveTo(map(kv, prefix + "x")));
+            () -> mirror.moveTo(map(kv, "beside " + prefix)));
       }
     }
   }

@@ -115,7 +115,7 @@ final class CatalogTest {
   }
 
   private static List<KeyValue> stored(ReplicatedKv kv, String prefix) {
-    return kv.map(prefix, Codec.bytes(), Codec.bytes()).entries().stream()
+    return kv.overlappingMap(prefix, Codec.bytes(), Codec.bytes()).entries().stream()
         .map(entry -> new KeyValue(entry.getKey(), entry.getValue()))
         .toList();
   }

@@ -8,6 +8,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.TransactionInternals;
@@ -51,6 +52,7 @@ public record ListingRemoval(
   private record Progress(int seen, long removed) {}
 
   public long atOnce(Transaction tx) {
+    checkNeighbours();
     ListingIndex index = scan.keys().index();
     boolean mayBeKept = lastKept != null && index != null && index.elementComponent() >= 0;
     return scan.behind(lastKept)
@@ -64,7 +66,17 @@ public record ListingRemoval(
         .count(scan.time());
   }
 
+  /* Without a filter, a listing of a whole map also holds whatever lies within its prefix. */
+  private void checkNeighbours() {
+    KeySelection keys = scan.keys();
+    byte[] prefix = keys.format().prefix();
+    if (filter == null && prefix.length > 0 && keys.range().equals(keys.format().range())) {
+      MapPrefixes.checkRemovable(owner.store(), prefix);
+    }
+  }
+
   public long inSteps() {
+    checkNeighbours();
     StepLoop loop = new StepLoop(owner.store(), "a call of removeAll()", STEP_ENTRIES, STEP_BYTES);
     // A filter may have a state, and must then meet the items in their order.
     SnapshotKeys listed =

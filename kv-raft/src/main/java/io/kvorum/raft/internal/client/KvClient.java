@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
@@ -22,6 +20,7 @@ import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.AsyncCall;
@@ -153,36 +152,36 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public Commit put(byte[] key, byte[] value) {
-    return commit("put", Call.PUT, List.of(new Mutation.Put(key, value, 0)));
+    return commit(Call.PUT, List.of(new Mutation.Put(key, value, 0)));
   }
 
   @Override
   public Commit delete(byte[] key) {
-    return commit("delete", Call.DELETE, List.of(new Mutation.Delete(key)));
+    return commit(Call.DELETE, List.of(new Mutation.Delete(key)));
   }
 
   @Override
   public Commit write(List<Mutation> mutations) {
-    return commit("write", Call.WRITE, mutations);
+    return commit(Call.WRITE, mutations);
   }
 
   @Override
   public CompletableFuture<Commit> putAsync(byte[] key, byte[] value) {
-    return commitAsync("putAsync", Call.PUT, List.of(new Mutation.Put(key, value, 0)));
+    return commitAsync(Call.PUT, List.of(new Mutation.Put(key, value, 0)));
   }
 
   @Override
   public CompletableFuture<Commit> deleteAsync(byte[] key) {
-    return commitAsync("deleteAsync", Call.DELETE, List.of(new Mutation.Delete(key)));
+    return commitAsync(Call.DELETE, List.of(new Mutation.Delete(key)));
   }
 
   @Override
   public CompletableFuture<Commit> writeAsync(List<Mutation> mutations) {
-    return commitAsync("writeAsync", Call.WRITE, mutations);
+    return commitAsync(Call.WRITE, mutations);
   }
 
-  private Commit commit(String name, Call call, List<Mutation> mutations) {
-    transactions.refuseBeside(name);
+  private Commit commit(Call call, List<Mutation> mutations) {
+    transactions.refuseBeside();
     return times.time(call, () -> commit(mutations, deadline()));
   }
 
@@ -198,8 +197,8 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
         });
   }
 
-  private CompletableFuture<Commit> commitAsync(String name, Call call, List<Mutation> given) {
-    transactions.refuseBeside(name);
+  private CompletableFuture<Commit> commitAsync(Call call, List<Mutation> given) {
+    transactions.refuseBeside();
     return async(
         call,
         () -> {
@@ -250,7 +249,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public UpdateResult write(List<Mutation> mutations, List<Update> updates) {
-    transactions.refuseBeside("write");
+    transactions.refuseBeside();
     return times.time(Call.WRITE, () -> update(new UpdateCall(mutations, updates), deadline()));
   }
 
@@ -268,7 +267,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   public CompletableFuture<UpdateResult> writeAsync(
       List<Mutation> mutations, List<Update> updates) {
-    transactions.refuseBeside("writeAsync");
+    transactions.refuseBeside();
     return async(
         Call.WRITE,
         () -> updateAsync(new UpdateCall(GroupWrites.copies(mutations), updates), deadline()));
@@ -317,14 +316,14 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public Commit deletePrefix(byte[] prefix) {
-    transactions.refuseBeside("deletePrefix");
+    transactions.refuseBeside();
     return times.time(
         Call.DELETE_PREFIX, () -> new PrefixDeleteCall(this, router, prefix, deadline()).run());
   }
 
   @Override
   public CompletableFuture<Commit> deletePrefixAsync(byte[] prefix) {
-    transactions.refuseBeside("deletePrefixAsync");
+    transactions.refuseBeside();
     return async(
         Call.DELETE_PREFIX,
         () -> new PrefixDeleteCall(this, router, prefix, deadline()).start(threads.background()));
@@ -362,7 +361,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   /* The timeout counts for finding the group, and then for each blob. */
   private Commit stream(Mutation put, InputStream value, @Nullable LongSupplier unchangedSince) {
-    transactions.refuseBeside("putStream");
+    transactions.refuseBeside();
     return times.time(
         Call.STREAM,
         () -> {
@@ -404,14 +403,14 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
 
   @Override
   public <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
-    transactions.refuseBeside("transact");
+    transactions.refuseBeside();
     return times.time(Call.TRANSACTION, () -> transactions.transact(body, deadline()));
   }
 
   @Override
   public <T extends @Nullable Object> CompletableFuture<T> transactAsync(
       Function<Transaction, T> body) {
-    transactions.refuseBeside("transactAsync");
+    transactions.refuseBeside();
     return async(Call.TRANSACTION, () -> transactions.transactAsync(body, deadline()));
   }
 
@@ -628,10 +627,8 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
-  public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
-    KvMap<K, V> map = ReplicatedKv.super.map(prefix, keys, values);
-    router.prefixes().add(prefix);
-    return map;
+  public MapPrefixes mapPrefixes() {
+    return router.prefixes();
   }
 
   @Override

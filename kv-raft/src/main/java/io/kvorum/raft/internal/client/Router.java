@@ -10,6 +10,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupClient;
@@ -53,7 +54,7 @@ public final class Router implements TimestampSource {
   private final StoreId storeId;
   private final Transactions transactions;
   private final StoreLeases leases;
-  private final MapPrefixes prefixes = new MapPrefixes();
+  private final MapPrefixes prefixes;
 
   /**
    * The router of one group alone.
@@ -77,6 +78,7 @@ public final class Router implements TimestampSource {
     this.skipped = skipped;
     this.oneRange = new OneRange(group, threads, scheduler, observation.counts());
     this.routes = oneRange;
+    this.prefixes = new MapPrefixes();
     this.storeId = storeId;
     this.transactions = new Transactions(this);
     this.leases = new StoreLeases(this);
@@ -91,6 +93,7 @@ public final class Router implements TimestampSource {
     this.skipped = alone.skipped;
     this.oneRange = alone.oneRange;
     this.routes = routes;
+    this.prefixes = storeId == alone.storeId ? alone.prefixes : new MapPrefixes();
     this.storeId = storeId;
     this.transactions = new Transactions(this);
     this.leases = new StoreLeases(this);

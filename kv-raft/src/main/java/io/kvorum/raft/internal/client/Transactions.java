@@ -107,13 +107,9 @@ final class Transactions {
     }
   }
 
-  /**
-   * Refuses a write beside the body of one of these transactions that runs in this thread.
-   *
-   * @param call the name of the method that would write
-   */
-  void refuseBeside(String call) {
-    CurrentTransaction.refuseWrite(router.storeId(), call);
+  /** Refuses a write beside the body of one of these transactions that runs in this thread. */
+  void refuseBeside() {
+    CurrentTransaction.refuseWrite(router.storeId(), "a write without in(tx)");
   }
 
   private record ValueStreams(Router router, Deadline deadline)

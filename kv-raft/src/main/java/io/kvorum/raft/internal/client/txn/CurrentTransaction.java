@@ -52,15 +52,17 @@ public record CurrentTransaction(
   /**
    * Refuses a write to the node beside a transaction of that node.
    *
+   * @param call names the call in the message
    * @throws IllegalStateException if a body of this node runs in this thread
    */
   public static void refuseWrite(StoreId store, String call) {
     for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
       if (body.store == store) {
         throw new IllegalStateException(
-            "a write without in(tx) is not allowed inside the body of a transaction, because a"
+            call
+                + " is not allowed inside the body of a transaction, because a"
                 + " retry of the body would repeat it. Write through the transaction, as in"
-                + " map.in(tx).put(key, value), or after the body has returned");
+                + " map.in(tx).put(key, value), or make the call after the body has returned");
       }
     }
   }
