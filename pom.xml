@@ -83,7 +83,8 @@
     <micrometer.version>1.18.0</micrometer.version>        <!-- metrics; only kv-metrics has it -->
     <awssdk.version>2.59.7</awssdk.version>                <!-- backups in a bucket; only kv-s3 has it -->
     <spring.boot.version>4.2.0</spring.boot.version>       <!-- only the starter has it -->
-    <shedlock.version>6.6.1</shedlock.version>             <!-- optional in the starter; a release with its suite for providers -->
+    <shedlock.version>7.12.0</shedlock.version>            <!-- optional in the starter -->
+    <shedlock.suite.version>6.6.1</shedlock.suite.version> <!-- a release that has published its tests for providers -->
     <commons.rng.version>1.7</commons.rng.version>         <!-- zipfian choice of keys in benchmarks -->
 
     <!-- Tests. -->
@@ -186,7 +187,7 @@
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${awssdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${awssdk.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><version>${shedlock.version}</version></dependency>
-      <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><version>${shedlock.version}</version></dependency>
+      <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><version>${shedlock.suite.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-provider-jdbc-template</artifactId><version>${shedlock.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-rng-client-api</artifactId><version>${commons.rng.version}</version></dependency>
@@ -653,7 +654,6 @@
       <id>peers</id>
       <modules>
         <module>kv-bench/peers/rheakv</module>
-        <module>kv-bench/peers/jgroups-raft</module>
         <module>kv-bench/peers/etcd</module>
       </modules>
     </profile>

@@ -21,7 +21,7 @@
   <properties>
     <java.version>17</java.version>
     <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
-    <shedlock.version>6.6.1</shedlock.version>
+    <shedlock.version>7.12.0</shedlock.version>
     <!-- The drill takes minutes: -Pnightly runs it too. -->
     <excludedGroups>nightly</excludedGroups>
   </properties>

@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -30,15 +30,9 @@ final class KvorumLockAutoConfiguration {
   static final String TIME_TO_LIVE = "lock-registry.time-to-live";
   static final String JOB_TIME_TO_LIVE = "shedlock.time-to-live";
 
-  private static <T> T adapter(
-      Function<Duration, T> constructor,
-      KvorumBinding binding,
-      String property,
-      Duration otherwise) {
-    Duration timeToLive =
-        Objects.requireNonNullElse(binding.values().duration(property), otherwise);
+  private static <T> T adapter(String property, Supplier<T> constructor) {
     try {
-      return constructor.apply(timeToLive);
+      return constructor.get();
     } catch (InvalidArgumentException e) {
       throw new InvalidArgumentException(PropertyNames.full(property) + ": " + e.getMessage());
     }
@@ -53,8 +47,10 @@ final class KvorumLockAutoConfiguration {
     @ConditionalOnMissingBean(LockRegistry.class)
     KvorumLockRegistry kvorumLockRegistry(
         ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
-      return adapter(
-          time -> new KvorumLockRegistry(kv, time), binding, TIME_TO_LIVE, Duration.ofSeconds(10));
+      Duration timeToLive =
+          Objects.requireNonNullElse(
+              binding.values().duration(TIME_TO_LIVE), Duration.ofSeconds(10));
+      return adapter(TIME_TO_LIVE, () -> new KvorumLockRegistry(kv, timeToLive));
     }
   }
 
@@ -62,19 +58,14 @@ final class KvorumLockAutoConfiguration {
   @ConditionalOnClass(LockProvider.class)
   static class ShedLock {
 
-    /**
-     * The provider's lease lives longer than the registry's lease, because a job is not notified
-     * when its lock is lost.
-     */
     @Bean
     @ConditionalOnMissingBean(LockProvider.class)
     KvorumLockProvider kvorumLockProvider(
         ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
-      return adapter(
-          time -> new KvorumLockProvider(kv, time),
-          binding,
-          JOB_TIME_TO_LIVE,
-          Duration.ofMinutes(1));
+      Duration timeToLive = binding.values().duration(JOB_TIME_TO_LIVE);
+      return timeToLive == null
+          ? new KvorumLockProvider(kv)
+          : adapter(JOB_TIME_TO_LIVE, () -> new KvorumLockProvider(kv, timeToLive));
     }
 
     @Bean(BeanNames.PREFIX + "kvorumWrappedLockProvider")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
@@ -14,26 +15,31 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ShedLock's locks in a store. A lock ends with its job, after {@code lockAtMostFor}, or when its
- * process has been silent for the time to live, but never before {@code lockAtLeastFor}. The clock
- * of the log measures these durations. Thread-safe.
+ * ShedLock's locks in a store. A lock ends with its job or after {@code lockAtMostFor}, but never
+ * before {@code lockAtLeastFor}. The clock of the log measures these durations. Thread-safe.
  *
- * <p>An unlock that does not reach the store returns, and is repeated in the background.
+ * <p>A call that the store fails throws {@link LockException}, with the cause. An unlock that does
+ * not reach the store returns, and is repeated in the background.
  */
 public final class KvorumLockProvider implements ExtensibleLockProvider, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(KvorumLockProvider.class);
 
+  private static final Duration LEASE = Duration.ofMinutes(1);
+
   private final ReplicatedKv kv;
+  private final boolean endsWithProcess;
   private final Lease lease;
   private final UUID process = UUID.randomUUID();
   private final JobLocks locks;
@@ -42,10 +48,24 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   /**
    * Creates a provider of locks in this store. Close the provider before the store.
    *
+   * @since 0.11
+   */
+  public KvorumLockProvider(ReplicatedKv kv) {
+    this(kv, LEASE, false);
+  }
+
+  /**
+   * Creates a provider whose locks also end when their process has been silent for a time.
+   *
    * @param timeToLive how long a dead process keeps its locks, see {@link Lease#open}. A job is not
    *     notified when its lock is lost, so choose more than the longest pause of a process
    */
   public KvorumLockProvider(ReplicatedKv kv, Duration timeToLive) {
+    this(kv, timeToLive, true);
+  }
+
+  private KvorumLockProvider(ReplicatedKv kv, Duration timeToLive, boolean endsWithProcess) {
+    this.endsWithProcess = endsWithProcess;
     this.lease = Lease.open(kv, timeToLive);
     this.kv = kv;
     this.locks = new JobLocks(kv);
@@ -61,6 +81,18 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   @Override
   public Optional<SimpleLock> lock(LockConfiguration times) {
     StackReserve.check();
+    return inShedLocksTerms(() -> tryLock(times));
+  }
+
+  private static Optional<SimpleLock> inShedLocksTerms(Supplier<Optional<SimpleLock>> call) {
+    try {
+      return call.get();
+    } catch (KvException e) {
+      throw new LockException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private Optional<SimpleLock> tryLock(LockConfiguration times) {
     String name = times.getName();
     holds.refuseIfClosed();
     // After a pause the lease may not have announced the process again yet. The log entry also
@@ -148,7 +180,8 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
               return false;
             }
             Duration least = Duration.between(ClockProvider.now(), times.getLockAtLeastUntil());
-            locks.write(tx, name, holds.isClosed() ? run.detached() : run, most, least);
+            locks.write(
+                tx, name, endsWithProcess && !holds.isClosed() ? run : run.detached(), most, least);
             return true;
           };
       try {
@@ -183,6 +216,10 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
       @Override
       protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
         StackReserve.check();
+        return inShedLocksTerms(() -> tryExtend(longer));
+      }
+
+      private Optional<SimpleLock> tryExtend(LockConfiguration longer) {
         hold.alarm(Long.MAX_VALUE, hold::leave); // the write sets a new alarm
         if (hold.isCurrent() && write(longer, tx -> locks.isHeldBy(tx, name, run))) {
           return Optional.of(new Held(longer));

@@ -114,7 +114,7 @@ class AutoConfigureTest {
       service
           .withClassLoader(new FilteredClassLoader("org.springframework.session.jdbc"))
           .run(context -> assertThat(context).hasBean("sessionRepository"));
-      for (String name : List.of("save-mode", "flush-mode", "format")) {
+      for (String name : List.of("save-mode", "flush-mode")) {
         service
             .withPropertyValues("kvorum.session.enabled=true", "kvorum.session." + name + "=3")
             .run(

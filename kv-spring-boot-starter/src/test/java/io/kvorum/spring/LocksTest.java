@@ -29,6 +29,7 @@ import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -227,6 +228,23 @@ class LocksTest {
   }
 
   @Test
+  void byDefaultTheJobOfASilentProcessKeepsItsLockUntilLockAtMostFor(LocalCluster cluster) {
+    LockConfiguration job = job("job", DAY, Duration.ZERO);
+    try (KvorumLockProvider silent = new KvorumLockProvider(kv)) {
+      silent.lock(job).orElseThrow().unlock();
+      assertThat(silent.lock(job)).isPresent();
+      cluster.restart("n1"); // the provider stays with the node that has stopped
+    }
+
+    try (KvorumLockProvider next = new KvorumLockProvider(cluster.awaitKv())) {
+      clock.advance(DAY.minusHours(1));
+      assertThat(next.lock(job)).isEmpty();
+      clock.advance(Duration.ofHours(1));
+      next.lock(job).orElseThrow().unlock();
+    }
+  }
+
+  @Test
   void theJobsOfADeadProcessAreFreeWhenItsLeaseEnds(LocalCluster cluster) {
     LockConfiguration plain = job("plain", DAY, Duration.ZERO);
     LockConfiguration rare = job("rare", DAY, LIFE.multipliedBy(3));
@@ -306,7 +324,8 @@ class LocksTest {
 
       store.faults.addAll(List.of(Fault.ANSWER_LOST, Fault.REQUEST_LOST, Fault.REQUEST_LOST));
       assertThatThrownBy(() -> unlucky.lock(job("job", DAY, DAY)))
-          .isInstanceOf(OutcomeUnknownException.class);
+          .isInstanceOf(LockException.class)
+          .hasCauseInstanceOf(OutcomeUnknownException.class);
       awaitFree(other, job);
       awaitFree(unlucky, job);
     }

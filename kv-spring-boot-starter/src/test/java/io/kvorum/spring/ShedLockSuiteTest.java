@@ -4,7 +4,6 @@ package io.kvorum.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.KvorumTest;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
@@ -24,8 +23,8 @@ class ShedLockSuiteTest extends AbstractExtensibleLockProviderIntegrationTest {
   private final KvorumLockProvider rival;
 
   ShedLockSuiteTest(ReplicatedKv kv) {
-    this.provider = new KvorumLockProvider(kv, Lease.LONGEST);
-    this.rival = new KvorumLockProvider(kv, Lease.LONGEST);
+    this.provider = new KvorumLockProvider(kv);
+    this.rival = new KvorumLockProvider(kv);
     rival.lock(lockConfig("warm")).orElseThrow().unlock(); // the suite's locks last two seconds
   }
 

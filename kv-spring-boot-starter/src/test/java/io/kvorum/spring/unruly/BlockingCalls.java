@@ -18,6 +18,7 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.Counter;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.LargeValue;
@@ -70,6 +71,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 import org.springframework.session.Session;
 
 /** The table of all kinds of blocking call, each with the check of its result. */
@@ -506,7 +508,14 @@ final class BlockingCalls {
     LockConfiguration job =
         new LockConfiguration(Instant.now(), play.name, PATIENCE, Duration.ZERO);
     play.afterClose(UnavailableException.class);
-    play.disturbed(() -> provider.lock(job).orElseThrow().unlock());
+    play.disturbed(
+        () -> {
+          try {
+            provider.lock(job).orElseThrow().unlock();
+          } catch (LockException e) {
+            throw e.getCause() instanceof KvException cause ? cause : e;
+          }
+        });
     KvorumLockProvider rival = play.own(new KvorumLockProvider(play.kv, PATIENCE));
     await("the lock is free")
         .pollInSameThread()
