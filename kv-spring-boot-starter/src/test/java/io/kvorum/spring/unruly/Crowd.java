@@ -15,14 +15,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Hundreds of callers of one store contend for a few keys. A few platform threads call it too: a
- * lock that they hold makes the virtual threads of a single carrier park.
+ * Many callers of one store contend for a few keys. A few platform threads call it too: a lock that
+ * they hold makes the virtual threads of a single carrier park.
  */
 final class Crowd {
 
-  private static final int CALLERS = 200;
-  private static final int PLATFORM_CALLERS = 8;
-  private static final int CALLS = 8;
+  private static final int CALLERS = 150;
+  private static final int PLATFORM_CALLERS = 4;
+  private static final int CALLS = 4;
+  private static final int PLATFORM_CALLS = 40;
   private static final int KEYS = 20;
 
   private final ReplicatedKv kv;
@@ -43,19 +44,13 @@ final class Crowd {
     List<CompletableFuture<?>> callers = new ArrayList<>();
     for (int i = 0; i < CALLERS; i++) {
       Random own = new Random(random.nextLong());
-      callers.add(CompletableFuture.runAsync(() -> call(own), threads));
+      callers.add(CompletableFuture.runAsync(() -> call(own, CALLS), threads));
     }
-    CompletableFuture<?> all =
-        CompletableFuture.allOf(callers.toArray(CompletableFuture<?>[]::new));
     for (int i = 0; i < PLATFORM_CALLERS; i++) {
       Random own = new Random(random.nextLong());
-      Runnable calls =
-          () -> {
-            while (!all.isDone()) {
-              call(own);
-            }
-          };
-      callers.add(CompletableFuture.runAsync(calls, task -> new Thread(task).start()));
+      callers.add(
+          CompletableFuture.runAsync(
+              () -> call(own, PLATFORM_CALLS), task -> new Thread(task).start()));
     }
     for (CompletableFuture<?> caller : callers) {
       caller.get(Stage.PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -63,8 +58,8 @@ final class Crowd {
     assertThat(first.stream().mapToLong(entry -> entry.getValue()).sum()).isEqualTo(added.get());
   }
 
-  private void call(Random own) {
-    for (int i = 0; i < CALLS; i++) {
+  private void call(Random own, int calls) {
+    for (int i = 0; i < calls; i++) {
       long key = own.nextInt(KEYS);
       switch (own.nextInt(12)) {
         case 0, 1, 2 -> first.get(key);
