@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.text;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.HexFormat;
@@ -19,14 +20,17 @@ public final class KeyText {
   private static final Pattern STORED_KEY =
       Pattern.compile("^(the value of key )((?:[0-9a-f]{2})+)\\b");
 
+  private static final Pattern SESSION = Pattern.compile("kvorum\\.session/[a-z]+/");
+
   private KeyText() {}
 
   /**
-   * The first 64 bytes of a key. Text in UTF-8 is quoted. So is a key that begins with text, such
-   * as the prefix of a map; its other bytes appear as {@code \x80}. Any other key is shown in hex.
+   * The first 64 {@linkplain #publicBytes public} bytes of a key. Text in UTF-8 is quoted. So is a
+   * key that begins with text, such as the prefix of a map; its other bytes appear as {@code \x80}.
+   * Any other key is shown in hex.
    */
   public static String of(byte[] key) {
-    int length = Math.min(key.length, SHOWN_BYTES);
+    int length = Math.min(publicBytes(key), SHOWN_BYTES);
     String more = length < key.length ? "..." : "";
     Matcher start = TEXT.matcher(new String(key, 0, length, UTF_8));
     String text = start.lookingAt() ? start.group() : "";
@@ -41,6 +45,16 @@ public final class KeyText {
           isPrintable ? escaped(Character.toString(key[i])) : "\\x" + HEX.toHexDigits(key[i]));
     }
     return shown + more + "\"";
+  }
+
+  /**
+   * How many bytes of a key a message or a log may show. The key of an HTTP session ends with the
+   * session's id, which is as good as its user's password.
+   */
+  public static int publicBytes(byte[] key) {
+    Matcher session =
+        SESSION.matcher(new String(key, 0, Math.min(key.length, SHOWN_BYTES), ISO_8859_1));
+    return session.lookingAt() ? session.end() : key.length;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
@@ -113,7 +114,9 @@ public record Audit(String node, String cluster, Ticker ticker) {
   }
 
   private static String field(String name, ByteString whole) {
-    ByteString value = whole.substring(0, Math.min(whole.size(), AuditEvent.VALUE_BYTES));
+    ByteString value =
+        whole.substring(
+            0, Math.min(KeyText.publicBytes(whole.toByteArray()), AuditEvent.VALUE_BYTES));
     String text = value.isValidUtf8() ? escapedText(value.toStringUtf8()) : escapedBytes(value);
     if (value.size() < whole.size()) {
       return name + "=\"" + text + "...\"";

@@ -30,6 +30,13 @@ final class AuditTest {
   }
 
   @Test
+  void theIdOfASessionIsLeftOut() {
+    AuditEvent event =
+        AuditEvent.of("delete", new Origin("", null)).with("key", "kvorum.session/head/secret");
+    assertThat(audit.line(event)).contains(" key=\"kvorum.session/head/...\" ");
+  }
+
+  @Test
   void aClientCannotSetTheFieldsOfTheNode() {
     Origin origin = new Origin("", null);
     for (AuditEvent event :

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
+import io.kvorum.api.internal.text.KeyText;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -20,6 +21,9 @@ public final class KeyList {
   }
 
   private static String shown(byte[] key) {
+    if (KeyText.publicBytes(key) < key.length) {
+      return KeyText.of(key);
+    }
     String text = new String(key, StandardCharsets.ISO_8859_1);
     return text.matches("[ -~]*") ? '"' + text + '"' : HexFormat.of().formatHex(key);
   }

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.moves;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.raft.internal.cluster.shard.routes.OwnedRanges;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -67,7 +65,7 @@ public final class StrayKeys {
             "group "
                 + shard.name()
                 + " has the key "
-                + shown(stray.get())
+                + KeyText.of(stray.get())
                 + ", which was written directly to the group, bypassing the routes. "
                 + harm);
       }
@@ -95,10 +93,5 @@ public final class StrayKeys {
         .flatMap(gap -> store.scanAt(gap, 1, ts).stream())
         .map(KeyValue::key)
         .findFirst();
-  }
-
-  private static String shown(byte[] key) {
-    String text = new String(key, UTF_8);
-    return text.matches("\\p{Print}+") ? "\"" + text + "\"" : "0x" + HexFormat.of().formatHex(key);
   }
 }
