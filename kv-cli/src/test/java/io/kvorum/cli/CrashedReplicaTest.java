@@ -43,8 +43,9 @@ final class CrashedReplicaTest {
     Run missing = get(crashed);
     assertThat(missing.err())
         .contains("start the replica once, then read again")
-        .contains("there is no key k");
-    assertThat(missing.code()).isEqualTo(1);
+        .doesNotContain("there is no key k");
+    assertThat(missing.code()).isEqualTo(2);
+    assertThat(get(crashed.resolve("store")).err()).contains("there is no key k");
 
     start(crashed).close();
     assertThat(get(crashed)).isEqualTo(new Run(0, "k" + System.lineSeparator(), ""));

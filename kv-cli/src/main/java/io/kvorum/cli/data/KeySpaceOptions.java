@@ -46,7 +46,7 @@ public final class KeySpaceOptions {
   /** Opens the key space for reading. */
   public KeySpace toRead() {
     Path stopped = stopped();
-    return stopped == null ? running() : StoppedStore.open(stopped, Terminal.of(command)::say);
+    return stopped == null ? running() : StoppedStore.toRead(stopped, Terminal.of(command)::say);
   }
 
   /** Opens the key space for reading and writing. */

@@ -72,9 +72,6 @@ final class StoppedStore implements KeySpace {
       StoppedStore opened =
           new StoppedStore(
               lock, RocksMvccStore.open(store, StoreOptions.defaults()), additional, warnings);
-      if (isReplica) {
-        UnappliedLog.warning(dir, opened.store.appliedPosition()).ifPresent(warnings);
-      }
       if (ReplicaFiles.hasDiverged(dir)) {
         warnings.accept("entries may be wrong: this replica has diverged from its group");
       }
@@ -83,6 +80,20 @@ final class StoppedStore implements KeySpace {
       throw new StoreFailedException(dir + " cannot be read: " + e.getMessage(), e);
     } catch (RuntimeException | Error e) {
       release(lock);
+      throw e;
+    }
+  }
+
+  /** As {@link #open}, and refuses a replica whose store may lack acknowledged writes. */
+  static StoppedStore toRead(Path dir, Consumer<String> warnings) {
+    StoppedStore opened = open(dir, warnings);
+    try {
+      if (opened.replica != null) {
+        UnappliedLog.check(dir, opened.store.appliedPosition());
+      }
+      return opened;
+    } catch (RuntimeException | Error e) {
+      opened.close();
       throw e;
     }
   }
