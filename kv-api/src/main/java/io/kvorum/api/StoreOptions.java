@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  *     together, in bytes. The cache of versions is on the heap: at most a sixteenth of the budget,
  *     a 32nd of the heap, and 32 MiB. {@link #MEMORY_BUDGET_OF_MACHINE}: an eighth of the memory of
  *     the machine, or of the container if the container has a limit, but at least 320 MiB and at
- *     most 1 GiB. The budget must hold three of the longest values and 8 MiB more. A replica splits
- *     one budget over both of its stores and Raft's buffers. The in-memory store does not use the
- *     budget
+ *     most 1 GiB; less if no more fits beside the heap. The budget must hold three of the longest
+ *     values and 8 MiB more. A replica splits one budget over both of its stores and Raft's
+ *     buffers. The in-memory store does not use the budget
  * @param flushSchedule when memory is written to disk in {@link SyncMode#NOWAL}
  */
 public record StoreOptions(

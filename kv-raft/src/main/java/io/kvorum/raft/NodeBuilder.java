@@ -24,6 +24,7 @@ import io.kvorum.raft.internal.node.resources.Founding;
 import io.kvorum.raft.internal.node.resources.GroupProfile;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.ManualRemovals;
+import io.kvorum.raft.internal.node.resources.NodeMemory;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
 import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.Startup;
@@ -88,7 +89,7 @@ final class NodeBuilder
   private long checkpointEvery = 100_000;
   private long checkpointBytes = 256L << 20;
   private int maxRequests = NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
-  private long maxBytes = NodeSettings.DEFAULT_BYTES_IN_FLIGHT;
+  private @Nullable Long maxBytes;
   private @Nullable Long diskReserveBytes;
   private @Nullable LongSupplier freeBytes;
   private Duration retention = Duration.ofMinutes(10);
@@ -514,6 +515,7 @@ final class NodeBuilder
     checkLoopback(bound);
     checkCertificate(self);
     StoreOptions options = syncMode == null ? storeOptions : storeOptions.withFsmSyncMode(syncMode);
+    long inFlight = maxBytes != null ? maxBytes : NodeMemory.defaultInFlight(options);
     NodeSettings node =
         new NodeSettings(
             self,
@@ -523,8 +525,8 @@ final class NodeBuilder
             electionMax,
             new CheckpointSchedule(checkpointEvery, checkpointBytes),
             maxRequests,
-            maxBytes,
-            diskReserveBytes != null ? diskReserveBytes : defaultReserve(options, maxBytes),
+            inFlight,
+            diskReserveBytes != null ? diskReserveBytes : defaultReserve(options, inFlight),
             retention,
             freeBytes != null
                 ? freeBytes

@@ -28,6 +28,9 @@ public enum Platform {
   /** Whether the kernel has Linux's {@code /proc}. */
   public static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
 
+  /** Whether glibc was told to keep one pool of memory for all threads. */
+  public static final boolean HAS_ONE_ARENA = "1".equals(System.getenv("MALLOC_ARENA_MAX"));
+
   static Platform named(String osName) {
     return osName.startsWith("Windows") ? WINDOWS : POSIX;
   }

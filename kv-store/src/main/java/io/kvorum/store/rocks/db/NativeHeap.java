@@ -39,8 +39,7 @@ import org.slf4j.LoggerFactory;
 final class NativeHeap {
   private static final Logger LOG = LoggerFactory.getLogger(NativeHeap.class);
 
-  private static final String ARENAS = "MALLOC_ARENA_MAX";
-  private static final String ADVICE = "set the environment variable " + ARENAS + "=1";
+  private static final String ADVICE = "set the environment variable MALLOC_ARENA_MAX=1";
   private static final long SLOW_MILLIS = 50;
 
   /** The first that is found counts. gVisor has only the second, which includes mapped files. */
@@ -49,7 +48,7 @@ final class NativeHeap {
 
   static final NativeHeap OF_PROCESS =
       new NativeHeap(
-          "1".equals(System.getenv(ARENAS)) ? () -> -1 : NativeHeap::residentBytes,
+          Platform.HAS_ONE_ARENA ? () -> -1 : NativeHeap::residentBytes,
           NativeHeap::trim,
           NativeHeap::inThread);
 

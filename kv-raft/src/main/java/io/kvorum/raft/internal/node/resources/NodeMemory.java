@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.node.resources;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.store.MemoryBudget;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -32,7 +31,7 @@ import java.util.Optional;
 public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
 
-  private static final long JVM_MIB = 256;
+  private static final long MIN_IN_FLIGHT = 20L << 20;
   private static final int SMALL_SHARE = 16;
   private static final long MIN_SEGMENT_CACHE = 2L * NodeSettings.SEGMENT_BYTES;
   private static final long MAX_SEGMENT_CACHE = 8L * NodeSettings.SEGMENT_BYTES;
@@ -65,38 +64,34 @@ public record NodeMemory(
         store - toGrow);
   }
 
-  /** Says so if this process may need more memory than its container or machine has. */
+  /** Says so if the budget that is set may not fit the container or machine. */
   public static Optional<String> shortage(StoreOptions options) {
     if (ModuleLayer.boot().findModule("jdk.management").isEmpty()) {
       return Optional.empty(); // the size of the machine is not known
     }
-    long machineBytes;
+    long budget = MemoryBudget.of(options);
     try {
-      machineBytes = MemoryBudget.machineBytes();
+      return budget <= MemoryBudget.fitting()
+          ? Optional.empty()
+          : Optional.of(
+              "the system may kill this process, whose memoryBudget is "
+                  + (budget >> 20)
+                  + " MiB: "
+                  + MemoryBudget.room());
     } catch (RuntimeException | InternalError | LinkageError unknownCgroups) {
       return Optional.empty(); // some JDKs fail so, and a node with a set budget must still start
     }
-    return shortage(
-        machineBytes >> 20, Runtime.getRuntime().maxMemory() >> 20, MemoryBudget.of(options) >> 20);
   }
 
-  /* The rule of docs/operating.md. */
-  static Optional<String> shortage(long machineMib, long heapMib, long budgetMib) {
-    long neededMib = heapMib + budgetMib + budgetMib / 4 + JVM_MIB;
-    if (neededMib <= machineMib) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        String.format(
-            Locale.ROOT,
-            "this container or machine has %d MiB, but the process may need %d MiB: a heap of %d"
-                + " MiB, 1.25 times the memoryBudget of %d MiB, and %d MiB for the JVM. The system"
-                + " may kill it; add memory, or lower -Xmx or memoryBudget",
-            machineMib,
-            neededMib,
-            heapMib,
-            budgetMib,
-            JVM_MIB));
+  /**
+   * The default of the bytes in flight. They give way first to a default budget that has shrunk.
+   */
+  public static long defaultInFlight(StoreOptions options) {
+    long lacking =
+        options.memoryBudget() == StoreOptions.MEMORY_BUDGET_OF_MACHINE
+            ? Math.max(0, MemoryBudget.MIN_DERIVED - MemoryBudget.of(options))
+            : 0;
+    return Math.max(MIN_IN_FLIGHT, NodeSettings.DEFAULT_BYTES_IN_FLIGHT - lacking);
   }
 
   private static long segmentCache(long budget) {
@@ -141,6 +136,7 @@ public record NodeMemory(
             + settings.node().storeOptions().maxValueBytes()
             + " and "
             + settings.members().size()
-            + " members; raise memoryBudget or lower those limits");
+            + " members; raise memoryBudget or lower those limits"
+            + MemoryBudget.origin(settings.node().storeOptions()));
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.resources;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
@@ -9,9 +10,13 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.ReservedPort;
 import io.kvorum.raft.internal.node.NodeLifecycle;
 import io.kvorum.store.MemoryBudget;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.StringJoiner;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,24 +25,43 @@ import org.slf4j.LoggerFactory;
 
 final class MemoryShortageTest {
 
-  @Test
-  void theDefaultsDoNotFitHalfAGib() {
-    assertThat(NodeMemory.shortage(512, 128, 320))
-        .get(STRING)
-        .contains("has 512 MiB", "need 784 MiB", "heap of 128 MiB", "memoryBudget of 320 MiB");
-    assertThat(NodeMemory.shortage(783, 128, 320)).isPresent();
+  /* The heap is only reserved. It leaves the node as little room as a small container does. */
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({"768, 0, started", "384, 1, This budget is the default"})
+  void theDefaultFitsOrIsRefused(long roomMib, int code, String output, @TempDir Path dir)
+      throws IOException, InterruptedException {
+    ProcessBuilder java =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx" + ((MemoryBudget.machineBytes() >> 20) - roomMib) + "m",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                MemoryShortageTest.class.getName(),
+                dir.toString())
+            .redirectErrorStream(true);
+    java.environment().remove("MALLOC_ARENA_MAX");
+    Process child = java.start();
+    assertThat(new String(child.getInputStream().readAllBytes(), UTF_8))
+        .contains(output)
+        .doesNotContain("may kill");
+    assertThat(child.waitFor()).isEqualTo(code);
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "784, 128, 320", // just enough
-    "512, 112, 112", // the manual's settings
-    "1024, 256, 320", // the defaults
-    "8192, 2048, 1024",
-    "2048, 717, 512" // the Kubernetes sample
-  })
-  void aContainerThatFollowsTheManualGetsNoWarning(long container, long heap, long budget) {
-    assertThat(NodeMemory.shortage(container, heap, budget)).isEmpty();
+  /** Starts one member of five, which need the most buffers, with default settings. */
+  public static void main(String[] arguments) throws IOException {
+    StringJoiner group = new StringJoiner(",");
+    for (int i = 1; i <= 5; i++) {
+      group.add("n" + i + "=127.0.0.1:" + ReservedPort.next());
+    }
+    KvNode.builder()
+        .dataDir(Path.of(arguments[0]))
+        .peer("n1")
+        .group(group.toString())
+        .start()
+        .close();
+    System.out.println("started");
   }
 
   @Test
@@ -57,6 +81,7 @@ final class MemoryShortageTest {
         .extracting(ILoggingEvent::getFormattedMessage)
         .filteredOn(line -> line.contains("memoryBudget"))
         .singleElement(STRING)
-        .contains("has " + (machine >> 20) + " MiB", "memoryBudget of " + (machine >> 20) + " MiB");
+        .contains(
+            "machine of " + (machine >> 20) + " MiB", "Budget is " + (machine >> 20) + " MiB");
   }
 }
