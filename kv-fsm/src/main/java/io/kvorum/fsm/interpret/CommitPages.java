@@ -14,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +29,8 @@ public final class CommitPages {
 
   private final StoreReader store;
 
-  /** By the highest timestamp of the record. */
-  private final NavigableMap<Long, WeakReference<Decoded>> decoded = new ConcurrentSkipListMap<>();
+  /** By the highest timestamp of the record; guarded by this. */
+  private final NavigableMap<Long, WeakReference<Decoded>> decoded = new TreeMap<>();
 
   public CommitPages(StoreReader store) {
     this.store = store;
@@ -57,7 +56,7 @@ public final class CommitPages {
       commits.addAll(
           record.valueLength() < LONG_RECORD_BYTES
               ? CommitRecord.decode(record, timestamp, covers)
-              : decode(record).commits(timestamp, range, covers));
+              : keep(new Decoded(record)).commits(timestamp, range, covers));
       readTo = RecordKeys.commitsTs(record.key());
     }
     if (ahead != null && page.isLast()) {
@@ -67,7 +66,7 @@ public final class CommitPages {
     return new RecordedCommit.Page(commits, readTo, ahead == null && page.isLast());
   }
 
-  private @Nullable Decoded firstDecoded(long above, long upTo) {
+  private synchronized @Nullable Decoded firstDecoded(long above, long upTo) {
     for (WeakReference<Decoded> kept : decoded.subMap(above, false, upTo, true).values()) {
       Decoded record = kept.get();
       if (record != null) {
@@ -77,11 +76,10 @@ public final class CommitPages {
     return null;
   }
 
-  private Decoded decode(KeyValue record) {
+  private synchronized Decoded keep(Decoded fresh) {
     for (var kept = decoded.values().iterator(); kept.hasNext() && kept.next().refersTo(null); ) {
       kept.remove();
     }
-    Decoded fresh = new Decoded(record);
     decoded.put(fresh.highestTs, new WeakReference<>(fresh));
     return fresh;
   }

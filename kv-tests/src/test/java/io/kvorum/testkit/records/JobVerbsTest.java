@@ -97,7 +97,7 @@ class JobVerbsTest {
 
   private void assertNothingIsLeft() {
     assertThat(
-            kv.map("q/", Codec.utf8(), Codec.bytes()).keys().stream()
+            kv.overlappingMap("q/", Codec.utf8(), Codec.bytes()).keys().stream()
                 .filter(key -> !key.startsWith("count/")))
         .containsExactly("schema");
   }
