@@ -98,8 +98,8 @@ public final class KvGroups {
 
   /**
    * Starts this node's replica of a group. Make the same call on each member, in any order; the
-   * group accepts calls once a majority has done so. If the replica is already running, it is
-   * returned. If it has failed, it is started again.
+   * group accepts calls once all have done so. If the replica is already running, it is returned.
+   * If it has failed, it is started again.
    *
    * <p>A node without data of the group asks the other nodes first. If the group runs on some of
    * these members, the node {@link #join joins} it.

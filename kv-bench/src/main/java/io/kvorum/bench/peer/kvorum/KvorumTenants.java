@@ -70,6 +70,7 @@ public final class KvorumTenants implements TargetFactory {
       this.node =
           KvNode.builder()
               .insecureTransport()
+              .founding(true)
               .dataDir(folder)
               .peer(KvorumReplica.id(place.self()), place.address(place.self()))
               .seeds(listOf(0, place::address))

@@ -38,14 +38,10 @@ public record PlacementCatalog(long version, PlacementProto content) {
         : Duration.ofMillis(content.getRepairMillis());
   }
 
-  /** The content without all that is about nodes and groups, and without a pause. */
-  public PlacementProto settingsOnly() {
-    return PlacementProto.newBuilder().setRepairMillis(content.getRepairMillis()).build();
-  }
-
-  /** The {@link #settingsOnly settings}, and those of these groups that are placed, on one node. */
+  /** The content for a restore onto one node: the repair delay, and the restored placed groups. */
   public PlacementProto restored(Set<String> groups, String node, String address) {
-    PlacementProto.Builder next = settingsOnly().toBuilder();
+    PlacementProto.Builder next =
+        PlacementProto.newBuilder().setRepairMillis(content.getRepairMillis());
     PlacementProto.Group alone = PlacementProto.Group.newBuilder().putVoters(node, address).build();
     groups.stream().filter(content::containsGroups).forEach(name -> next.putGroups(name, alone));
     return next.build();
