@@ -55,7 +55,7 @@ public final class Counter {
 
   /** This counter, with one deadline from now for all its calls. */
   Counter withOneDeadline() {
-    return new Counter(StoreInternals.of(kv).withOneDeadline(), name, window);
+    return new Counter(kv.withOneDeadline(), name, window);
   }
 
   /** See {@link #add(long)}. */

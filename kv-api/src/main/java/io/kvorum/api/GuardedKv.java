@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.CommitListeners;
-import io.kvorum.api.internal.DiskReads;
-import io.kvorum.api.internal.ListingReads;
-import io.kvorum.api.internal.MapPrefixes;
-import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Preconditions;
-import io.kvorum.api.internal.lock.LeaseLog;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +13,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose writes are transactions that check a guard first. */
-record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInternals {
+final class GuardedKv extends ForwardingKv {
 
   private static final String NO_STREAM =
       "a stream cannot be guarded by a lock; write it under a new key, then store"
@@ -40,25 +33,32 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
    * A guard checks a transaction once: a second check would judge the transaction's own writes. The
    * guards are held weakly too, since a guard may refer to its transaction.
    */
-  private static final Map<Transaction, Set<Guard>> PASSED =
+  private static final Map<TransactionInternals, Set<Guard>> PASSED =
       Collections.synchronizedMap(new WeakHashMap<>());
+
+  private final Guard guard;
+
+  GuardedKv(ReplicatedKv kv, Guard guard) {
+    super(kv);
+    this.guard = guard;
+  }
 
   /** Makes the commit of a transaction depend on all guards of a store, if it has any. */
   static void checkGuards(ReplicatedKv store, Transaction tx) {
-    if (store instanceof GuardedKv guarded) {
-      checkGuards(guarded.kv, tx);
+    for (Guard guard : store.guards()) {
       Set<Guard> passed =
-          PASSED.computeIfAbsent(tx, first -> Collections.newSetFromMap(new WeakHashMap<>()));
-      if (!passed.contains(guarded.guard)) {
-        guarded.guard.check(tx);
-        passed.add(guarded.guard);
+          PASSED.computeIfAbsent(
+              tx.internals(), first -> Collections.newSetFromMap(new WeakHashMap<>()));
+      if (!passed.contains(guard)) {
+        guard.check(tx);
+        passed.add(guard);
       }
     }
   }
 
   /** The store below all guards. */
   static ReplicatedKv unguarded(ReplicatedKv store) {
-    return store instanceof GuardedKv guarded ? unguarded(guarded.kv) : store;
+    return store instanceof GuardedKv guarded ? unguarded(guarded.delegate()) : store;
   }
 
   /** Refuses a transaction that belongs to another store than the given keys. */
@@ -74,101 +74,24 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   }
 
   @Override
-  public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
-    return kv.map(prefix, keys, values).guardedBy(guard);
+  protected ReplicatedKv wrap(ReplicatedKv view) {
+    return new GuardedKv(view, guard);
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality")
-  public boolean belongTo(ReplicatedKv store) {
-    return store == this;
-  }
-
-  @Override
-  public ReplicatedKv withOneDeadline() {
-    return new GuardedKv(StoreInternals.of(kv).withOneDeadline(), guard);
-  }
-
-  @Override
-  public long besideBody(LongSupplier write) {
-    return StoreInternals.of(kv).besideBody(write);
-  }
-
-  /* The log would not check the guard. */
-  @Override
-  public @Nullable LeaseLog leaseLog() {
-    return null;
-  }
-
-  @Override
-  public ListingReads listingReads() {
-    return StoreInternals.of(kv).listingReads();
-  }
-
-  @Override
-  public MapPrefixes mapPrefixes() {
-    return StoreInternals.of(kv).mapPrefixes();
-  }
-
-  @Override
-  public long reads(Way way) {
-    return StoreInternals.of(kv).reads(way);
-  }
-
-  @Override
-  public DiskReads diskReads() {
-    return StoreInternals.of(kv).diskReads();
-  }
-
-  @Override
-  public long delayedByHoldersNanos() {
-    return StoreInternals.of(kv).delayedByHoldersNanos();
-  }
-
-  @Override
-  public Duration callTimeout() {
-    return StoreInternals.of(kv).callTimeout();
-  }
-
-  @Override
-  public Object owner() {
-    return StoreInternals.of(kv).owner();
-  }
-
-  @Override
-  public ClassLoader classLoader() {
-    return StoreInternals.of(kv).classLoader();
-  }
-
-  @Override
-  public StoreInternals target() {
-    return StoreInternals.of(kv).target();
-  }
-
-  @Override
-  public @Nullable CommitListeners commitListeners() {
-    return StoreInternals.of(kv).commitListeners();
-  }
-
-  @Override
-  public boolean isClosedForGood() {
-    return StoreInternals.of(kv).isClosedForGood();
-  }
-
-  @Override
-  public boolean owns(Transaction transaction) {
-    return kv.owns(transaction);
+  public List<Guard> guards() {
+    return Stream.concat(super.guards().stream(), Stream.of(guard)).toList();
   }
 
   @Override
   public <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
-    return kv.transact(guarded(body));
+    return super.transact(guarded(body));
   }
 
   @Override
   public <T extends @Nullable Object> CompletableFuture<T> transactAsync(
       Function<Transaction, T> body) {
-    return kv.transactAsync(guarded(body));
+    return super.transactAsync(guarded(body));
   }
 
   private <T extends @Nullable Object> Function<Transaction, T> guarded(
@@ -215,6 +138,17 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
         transactAsync(written(copies, commit)), call -> call.thenApply(GuardedKv::known));
   }
 
+  @Override
+  public UpdateResult write(List<Mutation> mutations, List<Update> updates) {
+    return new UpdateBody(mutations, updates).run(this);
+  }
+
+  @Override
+  public CompletableFuture<UpdateResult> writeAsync(
+      List<Mutation> mutations, List<Update> updates) {
+    return new UpdateBody(mutations, updates).runAsync(this);
+  }
+
   private static Commit known(AtomicReference<Commit> commit) {
     return Objects.requireNonNull(commit.get(), "the write returned no commit");
   }
@@ -250,94 +184,5 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv, StoreInt
   @Override
   public Commit putStream(byte[] key, InputStream value, Duration timeToLive) {
     throw new UnsupportedOperationException(NO_STREAM);
-  }
-
-  @Override
-  public ReplicatedKv withTimeout(Duration timeout) {
-    return new GuardedKv(kv.withTimeout(timeout), guard);
-  }
-
-  // ---- reads, and what is known of earlier writes ---------------------------------------------
-
-  @Override
-  public RequestOutcome outcomeOf(RequestId id) {
-    return kv.outcomeOf(id);
-  }
-
-  @Override
-  public CompletableFuture<RequestOutcome> outcomeOfAsync(RequestId id) {
-    return kv.outcomeOfAsync(id);
-  }
-
-  @Override
-  public byte @Nullable [] get(byte[] key, ReadOptions options) {
-    return kv.get(key, options);
-  }
-
-  @Override
-  public CompletableFuture<byte @Nullable []> getAsync(byte[] key, ReadOptions options) {
-    return kv.getAsync(key, options);
-  }
-
-  @Override
-  public List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
-    return kv.getAll(keys, options);
-  }
-
-  @Override
-  public long readTimestamp(ReadOptions options) {
-    return kv.readTimestamp(options);
-  }
-
-  @Override
-  public long readTimestamp(KeyRange range, ReadOptions options) {
-    return kv.readTimestamp(range, options);
-  }
-
-  @Override
-  public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
-    return kv.readTimestampAsync(range, options);
-  }
-
-  @Override
-  public @Nullable LargeValue openStream(byte[] key, ReadOptions options) {
-    return kv.openStream(key, options);
-  }
-
-  @Override
-  public List<KeyValue> scan(KeyRange range, int limit, ReadOptions options) {
-    return kv.scan(range, limit, options);
-  }
-
-  @Override
-  public CompletableFuture<List<KeyValue>> scanAsync(
-      KeyRange range, int limit, ReadOptions options) {
-    return kv.scanAsync(range, limit, options);
-  }
-
-  @Override
-  public List<KeyValue> reverseScan(KeyRange range, int limit, ReadOptions options) {
-    return kv.reverseScan(range, limit, options);
-  }
-
-  @Override
-  public CompletableFuture<List<KeyValue>> reverseScanAsync(
-      KeyRange range, int limit, ReadOptions options) {
-    return kv.reverseScanAsync(range, limit, options);
-  }
-
-  @Override
-  public MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options) {
-    return kv.openCursor(range, reverse, options);
-  }
-
-  @Override
-  public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs) {
-    return kv.watch(range, afterTs);
-  }
-
-  @Override
-  public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, Duration progressEvery) {
-    return kv.watch(range, afterTs, progressEvery);
   }
 }

@@ -320,9 +320,8 @@ public final class KvListing<T> {
   /**
    * Returns the number of items. The first count of a range walks its keys, and the replica
    * remembers the result for later counts. Some counts scan the range each time, such as those with
-   * a filter, through a wrapper of the store, or by an index with an expiring row in a sharded
-   * store. The manual's page "Listings in detail" names all cases. The timeout bounds each step,
-   * and an interrupt ends a long count.
+   * a filter, or by an index with an expiring row in a sharded store. The manual's page "Listings
+   * in detail" names all cases. The timeout bounds each step, and an interrupt ends a long count.
    */
   public long count() {
     return items.count(scan());
@@ -384,12 +383,12 @@ public final class KvListing<T> {
     if (items.areEntries() && !keys.isMerged()) {
       return scan();
     }
-    StoreInternals store = StoreInternals.of(kv);
     RangeReader timed =
         reader instanceof RangeReader.OfStore of
-            ? new RangeReader.OfStore(store.withOneDeadline(), of.options())
+            ? new RangeReader.OfStore(kv.withOneDeadline(), of.options())
             : reader;
-    return new ListingScan(keys, reverse, timed, ReadDeadline.of(store.target().callTimeout()))
+    return new ListingScan(
+            keys, reverse, timed, ReadDeadline.of(StoreInternals.of(kv).callTimeout()))
         .checkedBy(owner);
   }
 

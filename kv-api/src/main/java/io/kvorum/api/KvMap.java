@@ -4,7 +4,6 @@ package io.kvorum.api;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.RetryLoop;
-import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
@@ -116,7 +115,7 @@ public final class KvMap<K, V> {
 
   /** All guards of this map combined into one guard; null if it has none. Leases call this, too. */
   @Nullable Guard guard() {
-    return kv instanceof GuardedKv ? tx -> GuardedKv.checkGuards(kv, tx) : null;
+    return kv.guards().isEmpty() ? null : tx -> GuardedKv.checkGuards(kv, tx);
   }
 
   /** Returns the prefix of all its keys in the store. */
@@ -318,7 +317,7 @@ public final class KvMap<K, V> {
   }
 
   private KvMap<K, V> withOneDeadline() {
-    return new KvMap<>(StoreInternals.of(kv).withOneDeadline(), format);
+    return new KvMap<>(kv.withOneDeadline(), format);
   }
 
   /** Removes the value, if there is one. */

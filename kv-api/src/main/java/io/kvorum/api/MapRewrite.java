@@ -4,8 +4,6 @@ package io.kvorum.api;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StepLoop;
-import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.listing.EntryPages;
 import java.util.ArrayList;
@@ -22,15 +20,6 @@ final class MapRewrite<V> {
   private static final int STEP_ENTRIES = 1_000;
   private static final int STEP_BYTES = 1 << 20;
 
-  /** A write that compares more than 64 KiB would run as a transaction. */
-  private static final int WRITE_BYTES = 64 << 10;
-
-  /** If one entry of a conditional write has changed, each takes a write of its own. */
-  private static final int WRITE_ENTRIES = 64;
-
-  /** A value that loses this often is being overwritten, and has the format of its writers. */
-  private static final int TRIES_OF_ONE_ENTRY = 10;
-
   private record Done(int entries, int rewritten) {}
 
   private final ReplicatedKv kv;
@@ -44,8 +33,6 @@ final class MapRewrite<V> {
 
   long run() {
     StepLoop loop = new StepLoop(kv, "the rewrite of a map", STEP_ENTRIES, STEP_BYTES);
-    // A wrapper's transactions may hide expiries, which a conditional write keeps in the store.
-    boolean isWrapped = StoreInternals.of(kv) instanceof WrappedStore;
     long rewritten = 0;
     KeyRange rest = format.range();
     do { // each page at a new timestamp, because a stream must end within the retention
@@ -60,10 +47,7 @@ final class MapRewrite<V> {
       Collections.reverse(outdated); // where keys rise with time, the first ones expire first
       while (!outdated.isEmpty()) {
         Done done =
-            isWrapped
-                ? writeLeading(loop, outdated)
-                : loop.commit(
-                    (tx, step) -> rewrite(tx, step.admit(outdated, one -> one.value().length)));
+            loop.commit((tx, step) -> rewrite(tx, step.admit(outdated, one -> one.value().length)));
         outdated.subList(0, done.entries()).clear();
         rewritten += done.rewritten();
       }
@@ -89,41 +73,6 @@ final class MapRewrite<V> {
       }
       return null;
     }
-  }
-
-  private Done writeLeading(StepLoop loop, List<Update> outdated) {
-    List<Update> batch = new ArrayList<>();
-    long bytes = 0;
-    for (Update update : outdated) {
-      bytes += (long) update.expected().length + update.value().length;
-      if (batch.size() == WRITE_ENTRIES || (bytes > WRITE_BYTES && !batch.isEmpty())) {
-        break;
-      }
-      batch.add(update);
-    }
-    if (isApplied(loop, batch)) {
-      return new Done(batch.size(), batch.size());
-    }
-    int rewritten = 0;
-    for (Update update : batch) {
-      rewritten += writeAlone(loop, update.key()) ? 1 : 0;
-    }
-    return new Done(batch.size(), rewritten);
-  }
-
-  private boolean writeAlone(StepLoop loop, byte[] key) {
-    for (int tries = 0; tries < TRIES_OF_ONE_ENTRY; tries++) {
-      List<KeyValue> found = loop.read(() -> kv.getAll(List.of(key)));
-      Update update = found.isEmpty() ? null : updateOf(found.get(0));
-      if (update == null || isApplied(loop, List.of(update))) {
-        return update != null;
-      }
-    }
-    return false;
-  }
-
-  private boolean isApplied(StepLoop loop, List<Update> updates) {
-    return loop.write(() -> kv.write(List.of(), updates).isApplied());
   }
 
   private Done rewrite(Transaction tx, List<Update> updates) {

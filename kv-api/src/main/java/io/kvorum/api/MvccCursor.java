@@ -24,12 +24,9 @@ public interface MvccCursor extends AutoCloseable {
 
   /**
    * Returns the read timestamp: the cursor shows all commits up to it and none above. A {@link
-   * ReplicatedKv#watch(KeyRange, long) watch} after this timestamp continues without a gap. A
-   * third-party cursor may throw UnsupportedOperationException.
+   * ReplicatedKv#watch(KeyRange, long) watch} after this timestamp continues without a gap.
    */
-  default long readTimestamp() {
-    throw new UnsupportedOperationException("this cursor does not report its read timestamp");
-  }
+  long readTimestamp();
 
   /** Returns the current key, in a fresh array. */
   byte[] key();
@@ -42,14 +39,10 @@ public interface MvccCursor extends AutoCloseable {
   byte[] value();
 
   /** Returns whether the current value is large. A large value is not loaded into an array. */
-  default boolean isLarge() {
-    return false;
-  }
+  boolean isLarge();
 
   /** Returns the length of the current value, in bytes. */
-  default long valueLength() {
-    return value().length;
-  }
+  long valueLength();
 
   /** Returns the current key and value; for a large value, without its bytes. */
   default KeyValue entry() {
@@ -59,13 +52,8 @@ public interface MvccCursor extends AutoCloseable {
   /** Returns the commit timestamp of the current version. */
   long commitTs();
 
-  /**
-   * Returns the timestamp at which the current value expires; 0 for never. A third-party cursor may
-   * throw UnsupportedOperationException.
-   */
-  default long expireAt() {
-    throw new UnsupportedOperationException("this cursor does not report when a value expires");
-  }
+  /** Returns the timestamp at which the current value expires; 0 for never. */
+  long expireAt();
 
   /** Closes the cursor. Idempotent. */
   @Override

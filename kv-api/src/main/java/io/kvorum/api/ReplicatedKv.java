@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
-
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
@@ -10,7 +8,6 @@ import io.kvorum.api.internal.range.CallCursor;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -64,23 +61,9 @@ import org.jspecify.annotations.Nullable;
  * that is added to a completed future, and a thread in {@code join} or {@code get} may run one that
  * depends on the call through another future, such as that of {@code allOf}.
  *
- * <p><b>Wrappers.</b> You may implement this interface around a store, for example to record calls.
- * What the wrapper sees depends on the methods that it forwards:
- *
- * <ul>
- *   <li>If it forwards only the abstract methods, it sees the reads and writes of its maps, tables
- *       and listings as calls of these methods. Counts then walk their entries each time.
- *   <li>If it also forwards the default methods, as a dynamic proxy does, then {@link #map}, {@link
- *       #entries}, {@link #counter} and {@link #sequence} return objects of the inner store. The
- *       wrapper sees none of their calls, and no read of a table. It still sees a table's writes,
- *       as calls of {@link #transact}.
- *   <li>A proxy of all the store's interfaces follows the same two rules. It also gets calls of
- *       internal methods, which it must forward. Locks then go to the inner store.
- * </ul>
- *
- * <p>The reads and writes in a body are calls of its {@link Transaction}. A wrapper must wrap that
- * to see them, and likewise the results of {@link #withTimeout} and {@link #guardedBy}. Kvorum may
- * call {@code withTimeout} at any time, to find the node behind the wrapper.
+ * <p><b>Wrappers.</b> Only Kvorum implements this interface. To record, delay or refuse calls,
+ * extend {@link ForwardingKv}. Dynamic proxies and spies work too, if they pass on every abstract
+ * method.
  *
  * <p><b>Arrays and lists</b> are copied before a call returns, even an asynchronous call, so you
  * may use them again at once. Returned arrays belong to the caller.
@@ -170,10 +153,7 @@ public interface ReplicatedKv {
    *
    * @param timeToLive as in {@link Mutation#put(byte[], byte[], Duration)}
    */
-  default Commit putStream(byte[] key, InputStream value, Duration timeToLive) {
-    Mutation.Put put = (Mutation.Put) Mutation.put(key, new byte[0], timeToLive);
-    return putStream(key, value, put.expireAt(System.currentTimeMillis() << LOGICAL_BITS));
-  }
+  Commit putStream(byte[] key, InputStream value, Duration timeToLive);
 
   /**
    * Writes a value of any length, read from a stream to its end. The value is sent in chunks of up
@@ -310,23 +290,7 @@ public interface ReplicatedKv {
    * Returns the values of these keys, all from the state that the read sees, in the order of the
    * keys. A key without a value is left out. The entry of a large value holds its length only.
    */
-  default List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
-    Preconditions.notNull(keys, "keys");
-    ReadOptions sameState = ReadOptions.at(readTimestamp(options));
-    List<KeyValue> found = new ArrayList<>(keys.size());
-    for (byte[] key : keys) {
-      Preconditions.notNull(key, "key");
-      try {
-        byte[] value = get(key, sameState);
-        if (value != null) {
-          found.add(new KeyValue(key.clone(), value));
-        }
-      } catch (LargeValueException e) {
-        found.add(KeyValue.large(key.clone(), e.length()));
-      }
-    }
-    return found;
-  }
+  List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options);
 
   /**
    * Returns the timestamp of the newest state, linearizable, see {@link
@@ -342,10 +306,7 @@ public interface ReplicatedKv {
    * after the timestamp continues from that state without a gap.
    */
   default long readTimestamp(ReadOptions options) {
-    Preconditions.notNull(options, "options");
-    return options instanceof ReadOptions.At at
-        ? at.timestamp()
-        : transact(Transaction::readTimestamp);
+    return readTimestamp(KeyRange.all(), options);
   }
 
   /**
@@ -353,19 +314,10 @@ public interface ReplicatedKv {
    * store this call needs only the groups that hold the range, and promises nothing about other
    * keys.
    */
-  default long readTimestamp(KeyRange range, ReadOptions options) {
-    Preconditions.notNull(range, "range");
-    return readTimestamp(options);
-  }
+  long readTimestamp(KeyRange range, ReadOptions options);
 
   /** As {@link #readTimestamp(KeyRange, ReadOptions)}, without waiting. */
-  default CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
-    Preconditions.notNull(range, "range");
-    Preconditions.notNull(options, "options");
-    return options instanceof ReadOptions.At at
-        ? CompletableFuture.completedFuture(at.timestamp())
-        : transactAsync(Transaction::readTimestamp);
-  }
+  CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options);
 
   /** Returns the newest value as a stream, linearizable, or null if there is none. */
   default @Nullable LargeValue openStream(byte[] key) {
@@ -593,13 +545,31 @@ public interface ReplicatedKv {
   /**
    * Returns whether a running transaction reads and writes this store, through whichever replica.
    * Each group is a store of its own, and so is the sharded store. Call it in the body of the
-   * transaction. An implementation that cannot determine this returns true.
+   * transaction.
    */
-  default boolean owns(Transaction transaction) {
-    Preconditions.notNull(transaction, "transaction");
-    return true;
-  }
+  boolean owns(Transaction transaction);
 
   /** Returns a view of this store with a different timeout for each call, from 1 ms to 1 hour. */
   ReplicatedKv withTimeout(Duration timeout);
+
+  /**
+   * Returns a view of this store whose calls all end within one timeout from now.
+   *
+   * @hidden
+   */
+  ReplicatedKv withOneDeadline();
+
+  /**
+   * Returns the guards of this view, the innermost first.
+   *
+   * @hidden
+   */
+  List<Guard> guards();
+
+  /**
+   * Leads to the node or client behind any number of wrappers. Call {@link StoreInternals#of}.
+   *
+   * @hidden
+   */
+  StoreInternals internals();
 }

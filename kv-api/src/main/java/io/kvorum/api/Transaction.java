@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * write these in the thread of the body. A read in a body that runs for longer than the node's
  * retention may throw {@link ReadTimestampCompactedException}. Arrays are copied before a call
  * returns, and returned arrays belong to the caller.
+ *
+ * <p>Only Kvorum implements this interface. To wrap it, extend {@link ForwardingTransaction}.
  *
  * <p>A call that would exceed a limit (keys, bytes) throws {@link InvalidArgumentException}, which
  * names the limit, and changes nothing. The number of scans has no limit of its own. Beyond 1,024
@@ -68,11 +70,9 @@ public interface Transaction {
 
   /**
    * Opens the value that this transaction sees, of any length, or null if there is none. The caller
-   * must close the stream. A third-party transaction may throw UnsupportedOperationException.
+   * must close the stream.
    */
-  default @Nullable LargeValue openStream(byte[] key) {
-    throw new UnsupportedOperationException("this transaction does not support streams");
-  }
+  @Nullable LargeValue openStream(byte[] key);
 
   /**
    * Returns the entries that this transaction sees under these keys, in the order given. A key
@@ -105,22 +105,14 @@ public interface Transaction {
    * Returns the last {@code limit} keys of the range that this transaction sees, descending. If the
    * limit was reached, only the range from the lowest of them upwards counts as read.
    */
-  default List<KeyValue> reverseScan(KeyRange range, int limit) {
-    List<KeyValue> all = new ArrayList<>(scan(range, limit <= 0 ? 0 : Integer.MAX_VALUE));
-    Collections.reverse(all);
-    return all.stream().limit(Math.max(0, limit)).toList();
-  }
+  List<KeyValue> reverseScan(KeyRange range, int limit);
 
   /**
    * Returns the expiry timestamp of the value that this transaction sees. This counts as a read.
-   * The result is 0 if there is no value, if it never expires, or if the implementation cannot
-   * determine it. A time to live that this transaction has given is counted from {@link
-   * #readTimestamp}.
+   * The result is 0 if there is no value, or if it never expires. A time to live that this
+   * transaction has given is counted from {@link #readTimestamp}.
    */
-  default long expireAt(byte[] key) {
-    Preconditions.notNull(key, "key");
-    return 0;
-  }
+  long expireAt(byte[] key);
 
   /** Writes a value that never expires. */
   default void put(byte[] key, byte[] value) {
@@ -139,10 +131,7 @@ public interface Transaction {
    *
    * @param timeToLive as in {@link Mutation#put(byte[], byte[], Duration)}
    */
-  default void put(byte[] key, byte[] value, Duration timeToLive) {
-    Mutation.Put put = (Mutation.Put) Mutation.put(key, value, timeToLive);
-    put(key, value, put.expireAt(readTimestamp()));
-  }
+  void put(byte[] key, byte[] value, Duration timeToLive);
 
   /**
    * Writes a value that expires with the value that this transaction now sees at {@code owner}, as
@@ -150,9 +139,7 @@ public interface Transaction {
    * never expires. This counts as a read of {@code owner}. A time to live that this transaction has
    * set starts when each group commits, so the expiries in two groups may differ slightly.
    */
-  default void putWithExpiryOf(byte[] key, byte[] value, byte[] owner) {
-    put(key, value, expireAt(owner));
-  }
+  void putWithExpiryOf(byte[] key, byte[] value, byte[] owner);
 
   /**
    * Copies the value that this transaction sees at {@code from} to the key {@code to}; the copy
@@ -163,13 +150,7 @@ public interface Transaction {
    * @return whether there is a value; if not, nothing is written
    * @throws InvalidArgumentException if the value is large, and the keys are in different groups
    */
-  default boolean copy(byte[] from, byte[] to) {
-    byte[] value = get(from);
-    if (value != null) {
-      put(to, value);
-    }
-    return value != null;
-  }
+  boolean copy(byte[] from, byte[] to);
 
   /**
    * Applies an update. An update with a condition reads the key. An add, min or max does not read
@@ -179,15 +160,7 @@ public interface Transaction {
    *
    * @return false if the condition does not hold; the transaction goes on without this update
    */
-  default boolean update(Update update) {
-    Preconditions.notNull(update, "update");
-    Mutation before = UpdateBody.current(this, update.key());
-    Mutation after = update.applyTo(before);
-    if (after != null && after != before) {
-      UpdateBody.write(this, after);
-    }
-    return after != null;
-  }
+  boolean update(Update update);
 
   /** Deletes one key, whether or not it exists. */
   void delete(byte[] key);
@@ -201,4 +174,11 @@ public interface Transaction {
    * the first exception with the others suppressed, and the transaction stays committed.
    */
   void onCommit(Consumer<Commit> listener);
+
+  /**
+   * Leads to the transaction behind any number of wrappers.
+   *
+   * @hidden
+   */
+  TransactionInternals internals();
 }

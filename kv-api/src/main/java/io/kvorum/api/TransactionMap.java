@@ -133,7 +133,7 @@ public final class TransactionMap<K, V> {
 
   private byte[] bytesToPut(byte[] stored, V value) {
     byte[] encoded = format.value(value);
-    TransactionInternals internals = TransactionInternals.of(transaction);
+    TransactionInternals internals = transaction.internals();
     try {
       return format.maySkipMembers(encoded) && internals.mayHaveSeen(stored)
           ? edited(stored, internals.getCovered(stored), encoded)

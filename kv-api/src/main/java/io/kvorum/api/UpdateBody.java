@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Preconditions;
 import java.nio.ByteBuffer;
@@ -82,7 +80,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   }
 
   UpdateResult run(ReplicatedKv store) {
-    ReplicatedKv call = StoreInternals.of(store).withOneDeadline();
+    ReplicatedKv call = store.withOneDeadline();
     try {
       return call.transact(this).get();
     } catch (InvalidArgumentException e) {
@@ -94,7 +92,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   }
 
   CompletableFuture<UpdateResult> runAsync(ReplicatedKv store) {
-    ReplicatedKv call = StoreInternals.of(store).withOneDeadline();
+    ReplicatedKv call = store.withOneDeadline();
     return AsyncCall.extend(
         call.transactAsync(this),
         first ->
@@ -118,7 +116,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   /** Returns the result, which is complete once the transaction has ended. */
   @Override
   public Supplier<UpdateResult> apply(Transaction tx) {
-    Map<ByteBuffer, List<Update>> deferred = deferrable(tx);
+    Map<ByteBuffer, List<Update>> deferred = deferrable();
     Map<ByteBuffer, Supplier<Mutation>> states = new HashMap<>();
     Map<ByteBuffer, Mutation> changed = new LinkedHashMap<>();
     for (int i = 0; i < updates.size(); i++) {
@@ -140,17 +138,16 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
     }
     mutations.forEach(mutation -> write(tx, mutation));
     changed.values().forEach(mutation -> write(tx, mutation));
-    deferred.forEach(
-        (key, own) -> states.put(key, TransactionInternals.of(tx).defer(numeric(own))));
+    deferred.forEach((key, own) -> states.put(key, tx.internals().defer(numeric(own))));
     AtomicReference<@Nullable Commit> commit = new AtomicReference<>();
     tx.onCommit(commit::set);
     return () -> applied(commit.get(), states);
   }
 
   /* The updates of each key that need not be read. */
-  private Map<ByteBuffer, List<Update>> deferrable(Transaction tx) {
+  private Map<ByteBuffer, List<Update>> deferrable() {
     Map<ByteBuffer, List<Update>> byKey = new LinkedHashMap<>();
-    if (TransactionInternals.of(tx).canDefer() && updates.size() <= MAX_DEFERRED) {
+    if (updates.size() <= MAX_DEFERRED) {
       updates.forEach(
           update ->
               byKey

@@ -53,12 +53,13 @@ class CallStepsTest {
     return (ReplicatedKv)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {ReplicatedKv.class, StoreInternals.class},
+            new Class<?>[] {ReplicatedKv.class, StoreInternals.class, ListingReads.class},
             (proxy, method, arguments) ->
                 switch (method.getName()) {
                   case "withOneDeadline" -> store(" of one call");
-                  case "belongTo" -> true;
-                  case "listingReads" -> (ListingReads) (range, options) -> 1L;
+                  case "internals", "listingReads" -> proxy;
+                  case "snapshotOf" -> 1L;
+                  case "guards" -> List.of();
                   case "openCursor" -> cursor((KeyRange) arguments[0]);
                   case "update" -> {
                     calls.add("update" + view);

@@ -10,7 +10,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.OpenStores;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.LogTime;
@@ -64,7 +63,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvNode implements AutoCloseable {
 
-  private final OpenStores.Entry asOpenStore;
   private final NodeLifecycle<NodeServices> lifecycle;
   private final KvGroups groups;
 
@@ -75,7 +73,6 @@ public final class KvNode implements AutoCloseable {
             (context, replicas) ->
                 new NodeServices(context, replicas, view -> new ClusterStatus(view).lines()));
     this.groups = new KvGroups(lifecycle.node().extension());
-    this.asOpenStore = OpenStores.opened();
   }
 
   /**
@@ -467,11 +464,7 @@ public final class KvNode implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    try {
-      lifecycle.close();
-    } finally {
-      asOpenStore.close();
-    }
+    lifecycle.close();
   }
 
   /** The first group does the operations that every group has. */

@@ -4,7 +4,6 @@ package io.kvorum.raft;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.api.internal.OpenStores;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.cluster.admin.ClientSettings;
@@ -52,12 +51,10 @@ public final class KvorumClient implements AutoCloseable {
 
   private final String cluster;
   private final RemoteCluster remote;
-  private final OpenStores.Entry asOpenStore;
 
   private KvorumClient(ClientSettings settings) {
     this.cluster = settings.cluster();
     this.remote = RemoteCluster.start(settings);
-    this.asOpenStore = OpenStores.opened();
   }
 
   /** Returns a builder for a client. */
@@ -169,11 +166,7 @@ public final class KvorumClient implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    try {
-      remote.close();
-    } finally {
-      asOpenStore.close();
-    }
+    remote.close();
   }
 
   /** The settings of a client. An invalid setting is refused with InvalidArgumentException. */

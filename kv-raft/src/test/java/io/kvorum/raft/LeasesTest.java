@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -109,7 +108,7 @@ class LeasesTest {
   /* The store, whose leases note each batch that they send. */
   private ReplicatedKv spied(List<LeaseBatch> sent) {
     ClassLoader loader = LeaseLog.class.getClassLoader();
-    LeaseLog log = requireNonNull(StoreInternals.of(kv).leaseLog());
+    LeaseLog log = kv.internals().leaseLog();
     Object spy =
         Proxy.newProxyInstance(
             loader,
@@ -120,12 +119,20 @@ class LeasesTest {
               }
               return method.invoke(log, arguments);
             });
+    Object internals =
+        Proxy.newProxyInstance(
+            loader,
+            new Class<?>[] {StoreInternals.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("leaseLog")
+                    ? spy
+                    : method.invoke(kv.internals(), arguments));
     return (ReplicatedKv)
         Proxy.newProxyInstance(
             loader,
-            new Class<?>[] {ReplicatedKv.class, StoreInternals.class},
+            new Class<?>[] {ReplicatedKv.class},
             (proxy, method, arguments) ->
-                method.getName().equals("leaseLog") ? spy : method.invoke(kv, arguments));
+                method.getName().equals("internals") ? internals : method.invoke(kv, arguments));
   }
 
   @Test
@@ -208,7 +215,7 @@ class LeasesTest {
 
   @Test
   void aLeaseThatIsNotRenewedExpiresAndIsCounted() {
-    LeaseLog log = requireNonNull(StoreInternals.of(kv).leaseLog());
+    LeaseLog log = kv.internals().leaseLog();
     UUID id = UUID.randomUUID();
     List<LeaseStep> steps = List.of(new LeaseStep.Acquire(id, "job", 1, "", false, 0));
     LeaseReply dead =

@@ -337,8 +337,7 @@ public final class WorkQueue<J extends Record> {
 
   /**
    * Starts threads that run jobs until they are closed. They share the jobs with the workers of all
-   * other processes. Idle workers wait on a watch, and neither read nor write. On a wrapper of the
-   * store, they replace the queue's {@linkplain Workers workers that have outlived a node}.
+   * other processes. Idle workers wait on a watch, and neither read nor write.
    *
    * <p>A handler that ignores the interrupt of its {@linkplain Builder#timeout timeout} or of a
    * lost lease is replaced by a new thread, and goes on beside it. So even one thread may run two
@@ -352,8 +351,7 @@ public final class WorkQueue<J extends Record> {
     Preconditions.between(threads, 1, MAX_THREADS, "threads");
     Preconditions.notNull(handler, "handler");
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
-    return Workers.start(
-        store, threads, attempt -> Job.run(store, hook, attempt, payloads, handler));
+    return new Workers(store, threads, attempt -> Job.run(store, hook, attempt, payloads, handler));
   }
 
   /**

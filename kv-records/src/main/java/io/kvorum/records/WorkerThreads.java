@@ -59,7 +59,7 @@ final class WorkerThreads {
   // Immutable after construction.
   private final QueueStore queue;
   private final Runner runner;
-  private final Runnable onNodeEnd;
+  private final StoreInternals node;
   private final String id = UUID.randomUUID().toString();
   private final Backlog backlog;
   private final Thread dispatcher;
@@ -78,26 +78,19 @@ final class WorkerThreads {
   private final AtomicBoolean hasLoggedDeferral = new AtomicBoolean();
   private volatile @Nullable Throwable failure;
 
-  /** The store, or the one behind its wrapper. Of the dispatcher. */
-  private @Nullable StoreInternals target;
-
-  private WorkerThreads(
-      QueueStore queue, int count, Runner runner, ClassLoader loader, Runnable onNodeEnd) {
+  private WorkerThreads(QueueStore queue, int count, Runner runner) {
     this.queue = queue;
     this.runner = runner;
-    this.onNodeEnd = onNodeEnd;
+    node = StoreInternals.of(queue.kv);
+    ClassLoader loader = Daemons.taskLoader(node.classLoader());
     plan = new WorkPlan(id, count, queue.settings, this::interrupt, HostTime.now());
     backlog = new Backlog(queue, id, () -> locked(this::wakeDispatcher));
     dispatcher = Daemons.thread("kvorum-queue-" + queue.name, loader, this::dispatch);
     dispatcher.setDaemon(false);
   }
 
-  /**
-   * @param onNodeEnd called by the dispatcher before the threads stop because their node is closed
-   */
-  static WorkerThreads start(
-      QueueStore queue, int count, Runner runner, ClassLoader loader, Runnable onNodeEnd) {
-    WorkerThreads workers = new WorkerThreads(queue, count, runner, loader, onNodeEnd);
+  static WorkerThreads start(QueueStore queue, int count, Runner runner) {
+    WorkerThreads workers = new WorkerThreads(queue, count, runner);
     try {
       for (int i = 0; i < count; i++) {
         workers.locked(workers::startThread);
@@ -133,15 +126,6 @@ final class WorkerThreads {
 
   void stop(Duration grace) {
     locked(() -> beginStop(grace));
-  }
-
-  /** Whether the dispatcher has ended. Lost threads may still run. */
-  boolean hasEnded() {
-    return !dispatcher.isAlive();
-  }
-
-  boolean runsHandlers() {
-    return locked(() -> !handlers.isEmpty());
   }
 
   /** Waits after a {@link #stop}, as {@link Workers#close(Duration)} describes. */
@@ -264,8 +248,7 @@ final class WorkerThreads {
   }
 
   private void step(ProcessWorkers process) {
-    if (!locked(plan::isStopping) && hasNodeEnded()) {
-      onNodeEnd.run();
+    if (!locked(plan::isStopping) && node.isClosedForGood()) {
       stop(Workers.DEFAULT_GRACE);
     }
     Round round = locked(this::planRound);
@@ -291,14 +274,6 @@ final class WorkerThreads {
     if (round == null) {
       locked(this::awaitChange);
     }
-  }
-
-  /* Idle workers make no calls, so a wrapper is asked again only if it may have changed its node. */
-  private boolean hasNodeEnded() {
-    if (target == null || failure != null || target.isClosedForGood()) {
-      target = StoreInternals.of(queue.kv).target();
-    }
-    return target.isClosedForGood();
   }
 
   private @Nullable Round planRound() {

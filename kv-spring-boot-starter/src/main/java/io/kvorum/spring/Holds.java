@@ -11,7 +11,6 @@ import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.ThreadPool;
-import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -246,8 +245,7 @@ final class Holds<C> {
   }
 
   private boolean hasStopped() {
-    LeaseLog log = StoreInternals.of(kv).leaseLog();
-    return log != null && log.hasStopped();
+    return StoreInternals.of(kv).leaseLog().hasStopped();
   }
 
   private Future<?> later(long nanos, Runnable task) {

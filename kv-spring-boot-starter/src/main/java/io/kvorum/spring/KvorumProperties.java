@@ -133,7 +133,6 @@ public record KvorumProperties(
    *
    * @param values for the seeds, the settings that go with them, and the access rules
    */
-  @SuppressWarnings("deprecation") // the setting join still works
   void describe(KvNode.Builder builder, PropertyValues values) {
     values.names().refuseUnknown();
     builder.storeOptions(storeOptions()).fsmSyncMode(syncMode);

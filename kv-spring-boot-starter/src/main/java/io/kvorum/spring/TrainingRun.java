@@ -3,14 +3,13 @@ package io.kvorum.spring;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.List;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
@@ -59,11 +58,9 @@ final class TrainingRun {
     InvocationHandler calls =
         (store, method, arguments) ->
             switch (method.getName()) {
-              case "withTimeout" -> store;
-              case "isClosedForGood" -> true; // so that background tasks do not retry
-              case "belongTo" -> false;
-              case "leaseLog" -> null;
-              case "callTimeout" -> Duration.ZERO;
+              case "withTimeout", "withOneDeadline" -> store;
+              case "internals" -> null; // as a mock, so that background tasks do not retry
+              case "guards" -> List.of();
               case "equals" -> store == arguments[0];
               case "hashCode" -> System.identityHashCode(store);
               case "toString" -> "no store";
@@ -76,7 +73,7 @@ final class TrainingRun {
                     null);
               }
             };
-    Class<?>[] types = {ReplicatedKv.class, StoreInternals.class};
+    Class<?>[] types = {ReplicatedKv.class};
     return (ReplicatedKv) Proxy.newProxyInstance(ReplicatedKv.class.getClassLoader(), types, calls);
   }
 

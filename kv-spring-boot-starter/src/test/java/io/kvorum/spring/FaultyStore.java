@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.internal.StoreInternals;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -43,7 +42,7 @@ final class FaultyStore {
             throw requireNonNull(e.getCause());
           }
         };
-    Class<?>[] types = {ReplicatedKv.class, StoreInternals.class};
+    Class<?>[] types = {ReplicatedKv.class};
     this.kv = (ReplicatedKv) Proxy.newProxyInstance(getClass().getClassLoader(), types, calls);
   }
 }

@@ -74,7 +74,7 @@ public final class TestClock {
    * keeps its locks. A step of the whole time to live loses the locks: on return {@code isHeld} is
    * false and other callers can take them. Listeners and mirrors are notified in their own threads,
    * soon after. Announced entries are present again on return, unless the node of their lease was
-   * stopped. A lease on your own wrapper of the store notices the step only at its next renewal.
+   * stopped.
    *
    * <p>A step beyond the retention ends the snapshots from before it: reads, streams and watches at
    * their timestamps throw {@link io.kvorum.api.ReadTimestampCompactedException}. Running watches

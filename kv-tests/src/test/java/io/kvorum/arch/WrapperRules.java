@@ -10,8 +10,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.junit.ArchTest;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.raft.internal.client.KvClient;
 import java.util.List;
 import java.util.Set;
@@ -20,25 +18,20 @@ import java.util.stream.Stream;
 
 /**
  * An application may wrap a store or a transaction, and the wrapper silently fails each test for a
- * class or a side interface. So code outside kv-raft tests only for the two internal interfaces.
+ * class or a side interface. So code outside kv-raft asks for their {@code internals()} instead.
  *
  * <p>ArchUnit sees no casts. A cast to a class of kv-raft shows in the call that follows it.
  */
 final class WrapperRules {
 
   private static final Set<String> ALLOWED =
-      Stream.of(
-              ReplicatedKv.class,
-              StoreInternals.class,
-              Transaction.class,
-              TransactionInternals.class)
+      Stream.of(ReplicatedKv.class, Transaction.class)
           .map(Class::getName)
           .collect(Collectors.toSet());
 
   @ArchTest
-  void storesAndTransactionsAreTestedForOneInterface(JavaClasses product) {
-    assertThat(breaches(product))
-        .containsOnly("GuardedKv tests for GuardedKv", "KvMap tests for GuardedKv");
+  void noCodeTestsTheClassOfAStoreOrTransaction(JavaClasses product) {
+    assertThat(breaches(product)).containsOnly("GuardedKv tests for GuardedKv");
   }
 
   @ArchTest
@@ -91,12 +84,8 @@ final class WrapperRules {
       return kv instanceof KvClient || tx instanceof Side;
     }
 
-    default boolean mayTest(ReplicatedKv kv, Transaction tx) {
-      return kv instanceof StoreInternals || tx instanceof TransactionInternals;
-    }
-
     default boolean casts(ReplicatedKv kv) {
-      return ((KvClient) kv).belongTo(kv);
+      return ((KvClient) kv).guards().isEmpty();
     }
   }
 }

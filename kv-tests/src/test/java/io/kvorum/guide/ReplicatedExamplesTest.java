@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.ForwardingKv;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValue;
@@ -14,6 +15,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -172,6 +175,39 @@ class ReplicatedExamplesTest {
     assertThat(mine).isEqualTo(value);
     assertThat(before).isNull();
     assertThat(recent).isIn(value, null);
+  }
+
+  @Test
+  @SuppressWarnings({
+    "MissingOverride",
+    "NullAway"
+  }) // Javadoc takes no annotation at a line's start
+  void wrappers() {
+    List<Long> nanos = new ArrayList<>();
+    // javadoc: ForwardingKv
+    class Timed extends ForwardingKv {
+      Timed(ReplicatedKv kv) {
+        super(kv);
+      }
+
+      protected ReplicatedKv wrap(ReplicatedKv view) {
+        return new Timed(view);
+      }
+
+      public <T> T transact(Function<Transaction, T> body) {
+        long begun = System.nanoTime();
+        try {
+          // A ForwardingTransaction around the body's argument would see its reads and writes.
+          return super.transact(body);
+        } finally {
+          nanos.add(System.nanoTime() - begun);
+        }
+      }
+    }
+    // javadoc ends
+    var unused =
+        new Timed(kv).withTimeout(Duration.ofMinutes(1)).transact(Transaction::readTimestamp);
+    assertThat(nanos).hasSize(1);
   }
 
   @Test

@@ -26,17 +26,16 @@ public final class KeyPages {
   public static List<@Nullable KeyValue> first(
       Transaction tx, List<byte[]> keys, boolean areCovered) {
     List<byte[]> wanted = keys.subList(0, Math.min(keys.size(), PAGE_KEYS));
-    TransactionInternals.of(tx).prefetch(() -> wanted, List.of());
+    tx.internals().prefetch(() -> wanted, List.of());
     List<@Nullable KeyValue> page = new ArrayList<>();
     long bytes = 0;
     for (byte[] key : wanted) {
-      if (bytes >= PAGE_BYTES
-          || (!page.isEmpty() && TransactionInternals.of(tx).needsRequest(key))) {
+      if (bytes >= PAGE_BYTES || (!page.isEmpty() && tx.internals().needsRequest(key))) {
         break;
       }
       bytes += key.length;
       try {
-        byte[] value = areCovered ? TransactionInternals.of(tx).getCovered(key) : tx.get(key);
+        byte[] value = areCovered ? tx.internals().getCovered(key) : tx.get(key);
         page.add(value == null ? null : new KeyValue(key, value));
         bytes += value == null ? 0 : value.length;
       } catch (LargeValueException e) {

@@ -25,28 +25,20 @@ public interface ListingReads {
    *
    * @param scope holds all keys that the reader may read
    */
-  default @Nullable Narrow narrowSnapshotOf(
-      KeyRange scope, List<KeyRange> keys, ReadOptions options) {
-    return null;
-  }
+  @Nullable Narrow narrowSnapshotOf(KeyRange scope, List<KeyRange> keys, ReadOptions options);
 
   /**
    * As {@link ReplicatedKv#getAll}, with the target of the first key: the key that consists of the
    * prefix and the first key's value. The target is a guess from the state before the read. So the
-   * result is one state, but it may lack the target, or have a former one. Null if the store makes
-   * no guesses.
+   * result is one state, but it may lack the target, or have a former one.
    */
-  default @Nullable List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] targetPrefix) {
-    return null;
-  }
+  List<KeyValue> getAllWithTarget(List<byte[]> keys, byte[] targetPrefix);
 
   /**
    * The entries of the leading keys at a timestamp: about a MiB of them, and at least one. A key
-   * without a value has null. Null if the store can only read all keys.
+   * without a value has null.
    */
-  default @Nullable List<@Nullable KeyValue> leadingEntries(List<byte[]> keys, long timestamp) {
-    return null;
-  }
+  List<@Nullable KeyValue> leadingEntries(List<byte[]> keys, long timestamp);
 
   /**
    * Answers one step of a query next to the data. Null if the caller must scan instead.
@@ -54,15 +46,11 @@ public interface ListingReads {
    * @param scope covers all keys that the listing reads at the step's timestamp
    * @param schemaKey is read from the same state
    */
-  default @Nullable QueryResult query(
-      KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey, ReadOptions options) {
-    return null;
-  }
+  @Nullable QueryResult query(
+      KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey, ReadOptions options);
 
   /** The transaction that checks the calling thread's reads with these options; null if none. */
-  default @Nullable Body callersBody(ReadOptions options) {
-    return null;
-  }
+  @Nullable Body callersBody(ReadOptions options);
 
   /** The running body of a transaction. */
   interface Body {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyLockedException;
@@ -78,7 +80,7 @@ public final class StepLoop {
 
   StepLoop(ReplicatedKv kv, String work, int maxItems, long maxBytes, LongSupplier clock) {
     this.kv = kv;
-    this.node = StoreInternals.of(kv).target();
+    this.node = StoreInternals.of(kv);
     this.work = work;
     this.maxItems = maxItems;
     this.maxBytes = maxBytes;
@@ -174,24 +176,6 @@ public final class StepLoop {
     return wasRepeated;
   }
 
-  /**
-   * Makes a conditional write, and returns whether its conditions have held. A write that has timed
-   * out without effect is repeated, because that says nothing about its conditions.
-   */
-  public boolean write(Supplier<Boolean> write) {
-    Failures failures = null; // their time counts from the first
-    while (true) {
-      try {
-        return read(write);
-      } catch (OutcomeUnknownException unknown) {
-        failures = failures == null ? new Failures() : failures;
-        if (outcomeOf(unknown, failures) instanceof RequestOutcome.Committed) {
-          return true;
-        }
-      }
-    }
-  }
-
   /** After {@link #commit} has thrown: whether a single item took the whole {@link #timeout}. */
   public boolean wasItemTooSlow() {
     return wasItemTooSlow;
@@ -232,7 +216,7 @@ public final class StepLoop {
     RequestOutcome outcome = outcomeOf(unknown, failures);
     if (outcome instanceof RequestOutcome.Committed done) {
       lastCommitTs = done.commit().timestamp();
-      callListeners(attempt.listeners, done.commit());
+      callListeners(requireNonNull(attempt.listeners), done.commit());
       return true;
     } else if (outcome instanceof RequestOutcome.Forgotten && attempt.mayHaveListeners()) {
       LOG.warn(
@@ -245,15 +229,8 @@ public final class StepLoop {
 
   /* As transact would have done, had it learnt the outcome in time. */
   @SuppressWarnings("unchecked") // a listener in Kotlin throws checked exceptions undeclared
-  private <E extends Throwable> void callListeners(
-      @Nullable CommitListeners listeners, Commit commit) throws E {
-    if (listeners == null) {
-      LOG.warn(
-          "{}: a step has committed after its timeout. Its onCommit callbacks were skipped, because"
-              + " the wrapper of the store leads to no single node",
-          work);
-      return;
-    }
+  private <E extends Throwable> void callListeners(CommitListeners listeners, Commit commit)
+      throws E {
     Throwable failure = listeners.committed(commit);
     if (failure != null) {
       throw (E) failure;
@@ -321,7 +298,7 @@ public final class StepLoop {
       step = room;
       result = null;
       noteCommit(tx, isCommitted);
-      listeners = node.commitListeners();
+      listeners = tx.internals();
       try {
         T returned = body.apply(tx, room);
         result = () -> returned;
@@ -334,7 +311,7 @@ public final class StepLoop {
 
     /** Besides the one of the loop. */
     boolean mayHaveListeners() {
-      return listeners == null || listeners.listenerCount() > 1;
+      return requireNonNull(listeners).listenerCount() > 1;
     }
 
     int items() {

@@ -10,20 +10,8 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * All that Kvorum's modules ask of a transaction beyond {@link Transaction}. Kvorum's own
- * transactions implement it, and {@link WrappedTransaction} answers for any other.
- */
-public interface TransactionInternals {
-
-  static TransactionInternals of(Transaction tx) {
-    return tx instanceof TransactionInternals own && own.belongTo(tx)
-        ? own
-        : new WrappedTransaction(tx);
-  }
-
-  /** Whether this is that very transaction. A proxy of all its interfaces is not. */
-  boolean belongTo(Transaction tx);
+/** All that Kvorum's modules ask of a transaction beyond {@link Transaction}. */
+public interface TransactionInternals extends CommitListeners {
 
   /**
    * Fetches keys that the body is about to read, if they are on other nodes. They do not join the
@@ -57,10 +45,8 @@ public interface TransactionInternals {
 
   boolean isOfShardedStore();
 
-  boolean canDefer();
-
   /**
-   * Leaves updates to the commit, as {@link Transaction#update} does. Only if {@link #canDefer}.
+   * Leaves updates to the commit, as {@link Transaction#update} does.
    *
    * @param updates adds, minima and maxima of one key, and all updates of that key
    * @return for use after the commit: the state of the key before these updates

@@ -36,9 +36,9 @@ final class Handovers {
 
   private record Unattached(String lock, Runnable freed) {}
 
-  static Handovers of(@Nullable LeaseLog log) {
+  static Handovers of(LeaseLog log) {
     synchronized (SHARED) {
-      return log == null ? new Handovers() : SHARED.computeIfAbsent(log, any -> new Handovers());
+      return SHARED.computeIfAbsent(log, any -> new Handovers());
     }
   }
 

@@ -71,10 +71,11 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   final Duration timeToLive;
   final Handovers handovers;
 
-  /** The timeout of the store's calls; null if it is not known. */
-  private final @Nullable Duration timeout;
+  /** The timeout of the store's calls. */
+  private final Duration timeout;
 
-  private final @Nullable LeaseLog log;
+  private final LeaseLog log;
+  private final boolean isGuarded;
   private final SkippedTime skipped;
   private final long tickNanos;
   private final ClassLoader loader;
@@ -95,7 +96,6 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   private final Map<String, LogChannel> groups = new HashMap<>();
   private final Map<Loss, List<String>> losses = new EnumMap<>(Loss.class);
   private @Nullable RuntimeException trouble;
-  private long troubleAt;
   private HostTime announcementsChecked;
   private boolean isEnding;
 
@@ -104,8 +104,9 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     this.kv = kv;
     this.timeToLive = timeToLive;
     this.log = store.leaseLog();
-    this.timeout = log == null ? null : store.callTimeout();
-    this.skipped = log == null ? new SkippedTime() : log.skippedTime();
+    this.isGuarded = !kv.guards().isEmpty();
+    this.timeout = store.callTimeout();
+    this.skipped = log.skippedTime();
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, MAX_TICK_NANOS);
     this.loader = Daemons.taskLoader(store.classLoader());
@@ -127,21 +128,19 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     return new UUID(firstId.getMostSignificantBits(), low);
   }
 
-  /** The holder of a lock as an operator sees it: the node, if it is known. */
+  /** The holder of a lock as an operator sees it: the node or client. */
   String owner() {
-    return log == null ? "" : log.owner();
+    return log.owner();
   }
 
   /** See {@link LeaseLog#countWaiter}. */
   Runnable countWaiter() {
-    return log == null ? () -> {} : log.countWaiter();
+    return log.countWaiter();
   }
 
   /** See {@link LeaseLog#checkCall}. */
   void checkCall(String call, byte[] key, byte[] value) {
-    if (log != null) {
-      log.checkCall(call, key, value);
-    }
+    log.checkCall(call, key, value);
   }
 
   /**
@@ -235,11 +234,10 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   }
 
   private Channel route(Entry entry) {
-    LeaseLog way = log;
-    String group = way == null || entry.guard() != null ? null : way.groupOf(entry.keys());
-    return way == null || group == null
+    String group = isGuarded || entry.guard() != null ? null : log.groupOf(entry.keys());
+    return group == null
         ? transactions
-        : groups.computeIfAbsent(group, name -> new LogChannel(this, way, name));
+        : groups.computeIfAbsent(group, name -> new LogChannel(this, log, name));
   }
 
   /** False once the entry needs no step any more; a channel then skips it. */
@@ -441,20 +439,15 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     return now.maxNanosSince(last) >= timeToLive.toNanos() / RENEWALS_PER_LIFE;
   }
 
-  /**
-   * Whether a call that started at {@code begun} has timed out. If the timeout is not known, any
-   * failure since then counts as a timeout.
-   */
+  /** Whether a call that started at {@code begun} has timed out. */
   boolean isTimedOut(long begun) {
-    return timeout == null
-        ? trouble != null && troubleAt - begun >= 0
-        : System.nanoTime() - begun >= timeout.toNanos();
+    return System.nanoTime() - begun >= timeout.toNanos();
   }
 
   // ---- failures ------------------------------------------------------------------------------
 
   boolean hasStopped() {
-    return log != null && log.hasStopped();
+    return log.hasStopped();
   }
 
   /** Whether a later try may succeed. */
@@ -474,7 +467,6 @@ final class LeaseRenewer implements SkippedTime.Renewer {
 
   void noteTrouble(RuntimeException why) {
     trouble = why;
-    troubleAt = System.nanoTime();
   }
 
   /** The last failure on the way to the store. */
@@ -493,9 +485,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
           String more = locks.size() == 1 ? "" : " and " + (locks.size() - 1) + " more";
           String cause =
               loss == Loss.REVOKED || trouble == null ? "" : "; last failure: " + trouble;
-          if (log != null) {
-            log.lost(loss, "lock \"" + locks.get(0) + "\"" + more + cause);
-          }
+          log.lost(loss, "lock \"" + locks.get(0) + "\"" + more + cause);
         });
     losses.clear();
   }

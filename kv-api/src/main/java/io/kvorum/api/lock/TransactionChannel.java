@@ -48,7 +48,7 @@ final class TransactionChannel implements Channel {
 
   private final LeaseRenewer renewer;
   private final ReplicatedKv kv;
-  private final @Nullable LeaseLog log;
+  private final LeaseLog log;
   private final LockTable table;
   private final Map<Lane, Deque<Entry>> renewals = new HashMap<>();
   private final Set<Lane> renewing = new HashSet<>();
@@ -59,7 +59,7 @@ final class TransactionChannel implements Channel {
   /** Renewals that fail together. A guard may read in another group, which may be lost alone. */
   private record Lane(String group, boolean isGuarded) {}
 
-  TransactionChannel(LeaseRenewer renewer, ReplicatedKv kv, @Nullable LeaseLog log) {
+  TransactionChannel(LeaseRenewer renewer, ReplicatedKv kv, LeaseLog log) {
     this.renewer = renewer;
     this.kv = kv;
     this.log = log;
@@ -82,7 +82,7 @@ final class TransactionChannel implements Channel {
         step instanceof LeaseStep.Keep keep
             ? new SeatKey(keep.lock(), keep.seat()).encode()
             : ((LeaseStep.Announce) step).key();
-    return new Lane(log == null ? "" : log.holderOf(key), renewed.guard() != null);
+    return new Lane(log.holderOf(key), renewed.guard() != null);
   }
 
   private static boolean isRenewal(Entry entry) {
@@ -122,7 +122,7 @@ final class TransactionChannel implements Channel {
 
   /* For a claim that may queue. The timestamp of its transaction would need all groups. 0: none. */
   private CompletableFuture<Long> timeOfQueue(ReplicatedKv store, LeaseStep step) {
-    return log != null && step instanceof LeaseStep.Acquire acquire && acquire.waits()
+    return step instanceof LeaseStep.Acquire acquire && acquire.waits()
         ? store.readTimestampAsync(LockKeys.queue(acquire.lock(), 0), ReadOptions.linearizable())
         : CompletableFuture.completedFuture(0L);
   }

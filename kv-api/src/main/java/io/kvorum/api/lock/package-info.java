@@ -24,7 +24,7 @@
  * deletes them with their lease. Where the state machine cannot do so, the lease writes the same
  * keys in transactions, each with a time to live, and hands them to the state machine as soon as it
  * can. This happens while the keys of locks lie in several groups, for the entries of a guarded
- * map, and on other implementations of {@link io.kvorum.api.ReplicatedKv}.
+ * map, and for a lease on a guarded store.
  */
 @NullMarked
 package io.kvorum.api.lock;

@@ -22,7 +22,6 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -58,6 +57,11 @@ class StepLoopTest {
               switch (method.getName()) {
                 case "transact" -> transact(arguments[0]);
                 case "outcomeOf" -> outcomes.remove().get();
+                case "internals" ->
+                    proxy(
+                        StoreInternals.class,
+                        (node, asked, none) ->
+                            asked.getName().equals("callTimeout") ? Duration.ofSeconds(10) : false);
                 default -> self;
               });
   private final StepLoop loop = new StepLoop(kv, "the test", 100, 1_000, () -> now);
@@ -188,26 +192,6 @@ class StepLoopTest {
   }
 
   @Test
-  void aConditionalWriteThatTimesOutIsResolved() {
-    Supplier<Boolean> late =
-        () -> {
-          throw noAnswer;
-        };
-    outcomes.add(() -> new RequestOutcome.Committed(COMMIT));
-    assertThat(loop.write(late)).isTrue();
-
-    outcomes.add(RequestOutcome.Forgotten::new);
-    assertThatThrownBy(() -> loop.write(late)).isSameAs(noAnswer);
-
-    outcomes.add(RequestOutcome.NeverApplied::new);
-    assertThat(loop.write(() -> outcomes.isEmpty() || late.get())).isTrue();
-
-    outcomes.addAll(Collections.nCopies(5, RequestOutcome.NeverApplied::new));
-    assertThatThrownBy(() -> loop.write(late)).isSameAs(noAnswer);
-    assertThat(outcomes).isEmpty();
-  }
-
-  @Test
   void anOutcomeThatCannotBeAskedForStaysUnknown() {
     RuntimeException unknown = new OutcomeUnknownException("lost", new RequestId(1, 2), null);
     failCommit(unknown, 0);
@@ -276,7 +260,15 @@ class StepLoopTest {
     Transaction tx =
         proxy(
             Transaction.class,
-            (self, method, arguments) -> listener = (Consumer<Commit>) arguments[0]);
+            (self, method, arguments) -> {
+              if (method.getName().equals("internals")) {
+                return proxy(
+                    TransactionInternals.class,
+                    (own, asked, none) -> asked.getName().equals("listenerCount") ? 1 : null);
+              }
+              listener = (Consumer<Commit>) arguments[0];
+              return null;
+            });
     Object result;
     do {
       result = ((Function<Transaction, Object>) body).apply(tx);

@@ -135,7 +135,6 @@ final class RoutedCluster implements AutoCloseable {
   }
 
   /** The rounds of one case. */
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   private final class Series {
 
     private final LoadCase load;

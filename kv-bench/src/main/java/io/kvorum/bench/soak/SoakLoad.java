@@ -36,7 +36,6 @@ final class SoakLoad {
   private final KvMap<Long, String> there;
   private long number;
 
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   SoakLoad(LocalCluster cluster) {
     KvNode node = cluster.awaitLeader();
     for (String name : GROUPS) {
@@ -94,7 +93,6 @@ final class SoakLoad {
     map(store, "there/").mirror(MIRRORED, PATIENCE).close();
   }
 
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   private void client() {
     try (KvorumClient client = KvorumClient.builder().seeds(seeds).start()) {
       client.sharded().counter("visits").increment();

@@ -57,7 +57,6 @@ final class ShardedRun {
     }
   }
 
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   Report run(List<KeyValue> given, long startedAt) {
     List<KeyValue> entries =
         new ArrayList<>(given); // in order, so that few batches need two groups

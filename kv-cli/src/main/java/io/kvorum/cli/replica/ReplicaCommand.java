@@ -50,7 +50,6 @@ public final class ReplicaCommand implements Callable<Integer> {
             ShardedReplica::read));
   }
 
-  @SuppressWarnings("deprecation") // the setting join still works
   private KvNode start() {
     LogFile.open(log);
     KvNode.Builder builder = KvNode.builder().dataDir(dir).peer(id, address).fsmSyncMode(syncMode);

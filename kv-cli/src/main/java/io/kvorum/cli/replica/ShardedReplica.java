@@ -45,7 +45,6 @@ public final class ShardedReplica {
   /**
    * Looks up each entry of a list through the node in this process. All reads use one timestamp.
    */
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   public static Verification read(KvNode node, Path list) throws IOException {
     ReplicatedKv kv = node.groups().sharded();
     ReadOptions now = ReadOptions.at(kv.readTimestamp());

@@ -71,7 +71,6 @@ final class ChaosReplica {
    * @param more additional commands, or replacements for the built-in commands
    * @return the exit code of the process
    */
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   static int run(String[] arguments, Map<String, Question> more) throws IOException {
     List<String> rest = new ArrayList<>(List.of(arguments));
     if (arguments[arguments.length - 1].startsWith(GROUP)) {

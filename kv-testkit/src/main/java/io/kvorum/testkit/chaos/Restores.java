@@ -93,7 +93,6 @@ final class Restores {
   }
 
   /* Returns the last commit that was restored. After a broken promise the directory stays. */
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   private long restore(String what, long wanted) throws IOException {
     Path directory = backups.folder().resolveSibling("restored");
     KvNode.Builder builder = KvNode.builder().dataDir(directory).requestTimeout(Round.CALM);

@@ -90,7 +90,6 @@ public final class ReplicaProgram {
     return Arrays.stream(arguments).skip(3).anyMatch(given -> given.startsWith(setting));
   }
 
-  @SuppressWarnings("deprecation") // deprecated calls are tested too
   private static KvNode.Builder described(String[] arguments) {
     KvNode.Builder builder =
         KvNode.builder()

@@ -66,7 +66,7 @@ final class Pauses {
    * @param hasLog false: a lease finds no state machine, and uses transactions
    */
   ReplicatedKv kv(boolean hasLog) {
-    return hasLog ? (ReplicatedKv) view(kv, ReplicatedKv.class, StoreInternals.class) : view(kv);
+    return view(hasLog ? kv : kv.guardedBy(any -> {}));
   }
 
   private ReplicatedKv view(Object store) {
@@ -89,13 +89,16 @@ final class Pauses {
     if (method.getName().startsWith("transact") && arguments != null) {
       arguments = new Object[] {shortened(arguments[0])};
     }
+    if (method.getName().equals("internals")) {
+      return view(invoke(store, method, arguments), StoreInternals.class);
+    }
     if (method.getName().equals("leaseLog")) {
       return view(invoke(store, method, arguments), LeaseLog.class);
     }
     if (store instanceof LeaseLog && arguments != null && method.getName().equals("submit")) {
       arguments[1] = shortened((LeaseBatch) Objects.requireNonNull(arguments[1]));
-    } else if (store instanceof LeaseLog
-        || Set.of("watch", "owns", "belongTo").contains(method.getName())) {
+    } else if (!(store instanceof ReplicatedKv)
+        || Set.of("watch", "owns", "guards").contains(method.getName())) {
       return invoke(store, method, arguments); // these never wait
     }
     @Nullable Object[] given = arguments;

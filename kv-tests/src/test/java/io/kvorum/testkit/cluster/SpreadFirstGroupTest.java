@@ -131,7 +131,6 @@ final class SpreadFirstGroupTest {
 
   @Test
   @Simulated(false)
-  @SuppressWarnings("deprecation")
   void callsWatchesMirrorsLocksAndBackupsGoOn() {
     Path backups = dir.resolve("backups");
     try (LocalCluster cluster = LocalCluster.start(dir.resolve("old"), 2, StableLeader::settings);

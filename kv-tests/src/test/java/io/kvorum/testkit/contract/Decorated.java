@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A user's own implementation of the interface. Its leases are kept by transactions. */
+/** A user's own implementation of the interface. */
 public final class Decorated {
 
   private Decorated() {}
@@ -43,7 +43,9 @@ public final class Decorated {
   public static ReplicatedKv of(ReplicatedKv kv, Consumer<String> calls) {
     InvocationHandler forward =
         (proxy, method, arguments) -> {
-          calls.accept(method.getName());
+          if (!Set.of("internals", "guards").contains(method.getName())) {
+            calls.accept(method.getName());
+          }
           try {
             return method.invoke(kv, arguments);
           } catch (InvocationTargetException e) {

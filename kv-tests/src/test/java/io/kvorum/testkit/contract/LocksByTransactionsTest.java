@@ -43,7 +43,7 @@ class LocksByTransactionsTest {
   @TestFactory
   Stream<DynamicTest> promises() {
     ReplicatedKv log = cluster.awaitKv();
-    ReplicatedKv plain = Decorated.of(log);
+    ReplicatedKv plain = log.guardedBy(any -> {});
     return Stream.of(
             Map.entry("transactions", List.of(plain)),
             Map.entry("transactions, then the log", List.of(plain, log)),

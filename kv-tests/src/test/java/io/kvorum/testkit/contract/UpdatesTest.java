@@ -11,14 +11,10 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.simulation.Simulated;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -104,31 +100,14 @@ class UpdatesTest {
         .doesNotHaveDuplicates();
   }
 
-  /** A store that was written for an earlier release has only the default methods. */
+  /** Under a guard, updates run as transactions. */
   @TestFactory
   Stream<DynamicTest> transactionsKeepThePromisesToo() {
-    List<ReplicatedKv> plain = replicas.stream().map(UpdatesTest::withDefaultsOnly).toList();
+    List<ReplicatedKv> plain = replicas.stream().map(kv -> kv.guardedBy(any -> {})).toList();
     return UpdatePromises.all().stream()
         .map(
             promise ->
                 dynamicTest(promise.words(), () -> promise.check(plain, promise.words() + "/")));
-  }
-
-  private static ReplicatedKv withDefaultsOnly(ReplicatedKv kv) {
-    InvocationHandler handler =
-        (proxy, method, arguments) -> {
-          if (method.isDefault()) {
-            return InvocationHandler.invokeDefault(proxy, method, arguments);
-          }
-          try {
-            return method.invoke(kv, arguments);
-          } catch (InvocationTargetException e) {
-            throw Objects.requireNonNull(e.getCause());
-          }
-        };
-    return (ReplicatedKv)
-        Proxy.newProxyInstance(
-            ReplicatedKv.class.getClassLoader(), new Class<?>[] {ReplicatedKv.class}, handler);
   }
 
   private static ReplicatedKv replica(int i) {

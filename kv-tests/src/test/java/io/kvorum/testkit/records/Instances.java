@@ -21,6 +21,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -102,6 +103,11 @@ final class Instances implements AutoCloseable {
             ReplicatedKv.class.getClassLoader(),
             new Class<?>[] {ReplicatedKv.class},
             (proxy, method, arguments) -> {
+              if (method.getName().equals("withOneDeadline")) {
+                return through(kv.withOneDeadline(), link);
+              } else if (Set.of("internals", "guards").contains(method.getName())) {
+                return method.invoke(kv);
+              }
               try {
                 return link.call(method.getName(), () -> method.invoke(kv, arguments));
               } catch (InvocationTargetException e) {

@@ -12,7 +12,6 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
-import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
@@ -22,8 +21,6 @@ import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.contract.Decorated;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -158,42 +155,6 @@ class RemovalTest {
 
     assertThat(slow.removeAll()).isPositive();
     assertThat(ids()).isEmpty();
-  }
-
-  @Test
-  void itWorksThroughAWrapperWhoseCursorsHaveNoTimestamp() {
-    fill();
-    AtomicInteger refusals = new AtomicInteger();
-    InvocationHandler forward = Proxy.getInvocationHandler(Decorated.whole(kv));
-    ReplicatedKv wrapper =
-        proxy(
-            ReplicatedKv.class,
-            (self, method, arguments) -> {
-              Object result = forward.invoke(self, method, arguments);
-              return result instanceof MvccCursor cursor
-                  ? withoutTimestamp(cursor, refusals)
-                  : result;
-            });
-
-    assertThat(open(wrapper).entriesBy("user").removeAll()).isEqualTo(ROWS);
-    assertThat(refusals).hasPositiveValue();
-    assertThat(ids()).isEmpty();
-  }
-
-  private static MvccCursor withoutTimestamp(MvccCursor cursor, AtomicInteger refusals) {
-    return proxy(
-        MvccCursor.class,
-        (self, method, arguments) -> {
-          if (method.getName().equals("readTimestamp")) {
-            refusals.incrementAndGet();
-            return InvocationHandler.invokeDefault(self, method, arguments);
-          }
-          return method.invoke(cursor, arguments);
-        });
-  }
-
-  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @Test

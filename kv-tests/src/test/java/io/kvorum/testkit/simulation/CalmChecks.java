@@ -13,7 +13,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
-import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.history.Latin;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +49,8 @@ final class CalmChecks {
     }
     if (load.random.nextInt(3) == 0) {
       checks.add(session -> outlastLease(session, session.kv(), "log"));
-      checks.add(session -> outlastLease(session, Decorated.of(session.kv()), "transactions"));
+      checks.add(
+          session -> outlastLease(session, session.kv().guardedBy(any -> {}), "transactions"));
     }
     if (load.random.nextBoolean()) {
       boolean keepsSnapshots = load.limits.retention().toSeconds() > 1;

@@ -14,7 +14,6 @@ import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.KvorumClient;
-import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm;
@@ -121,7 +120,7 @@ final class ClocksTest {
     }
 
     private static List<Lease> lockTwice(ReplicatedKv kv) {
-      List<Lease> leases = List.of(Lease.open(kv, LONG), Lease.open(Decorated.of(kv), LONG));
+      List<Lease> leases = List.of(Lease.open(kv, LONG), Lease.open(kv.guardedBy(any -> {}), LONG));
       HeldLock unused = leases.get(0).lock("dead", LEASE);
       unused = leases.get(1).lock("dead too", LEASE);
       return leases;
@@ -131,11 +130,11 @@ final class ClocksTest {
         Hosts hosts, ReplicatedKv kv, List<Machine> restarted, long millis) {
       try (Lease lease = Lease.open(kv, LONG);
           HeldLock lock = lease.lock("lock", LEASE);
-          Lease ofWrapper = Lease.open(Decorated.of(kv), LONG);
-          HeldLock wrapped = ofWrapper.lock("wrapped", LEASE)) {
+          Lease ofGuarded = Lease.open(kv.guardedBy(any -> {}), LONG);
+          HeldLock guarded = ofGuarded.lock("guarded", LEASE)) {
         restart(hosts, restarted, millis);
         for (int i = 0; i < 40; i++) {
-          assertThat(List.of(lock, wrapped))
+          assertThat(List.of(lock, guarded))
               .as(LOST)
               .allMatch(held -> !isFree(hosts, held.name()) && held.isHeld());
           hosts.sleep(1_000);
@@ -283,13 +282,13 @@ final class ClocksTest {
           node -> {
             try (Lease lease = Lease.open(node.kv(), LEASE);
                 HeldLock lock = lease.lock("lock", LEASE);
-                Lease ofWrapper = Lease.open(Decorated.of(node.kv()), LEASE);
-                HeldLock wrapped = ofWrapper.lock("wrapped", LEASE)) {
+                Lease ofGuarded = Lease.open(node.kv().guardedBy(any -> {}), LEASE);
+                HeldLock guarded = ofGuarded.lock("guarded", LEASE)) {
               stepped.forEach(machine -> machine.shiftClock(millis));
               for (int i = 0; i < 30; i++) { // the group follows the step after ten seconds at most
                 long began = kernel.nanos();
                 assertThat(lock.isHeld()).as(LOST).isTrue();
-                assertThat(wrapped.isHeld()).as(LOST).isTrue();
+                assertThat(guarded.isHeld()).as(LOST).isTrue();
                 assertThat(lease.tryLock("lock")).as(LOST).isNull();
                 assertThat(map(node.kv()).get("none")).isNull();
                 assertThat(kernel.nanos() - began).isLessThan(MILLISECONDS.toNanos(200));

@@ -60,7 +60,7 @@ final class Load {
   /** Whether the operator may balance, which splits ranges between any two keys. */
   final boolean maySplitAnywhere;
 
-  /** The leases on a wrapper, and those too short for the margin that a small step needs. */
+  /** The leases on a guarded store, and those too short for the margin that a small step needs. */
   final Set<Lease> exposedLeases = new HashSet<>();
 
   /** Whether the seed has only one workload. */

@@ -15,7 +15,6 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.Lease;
-import io.kvorum.testkit.contract.Decorated;
 import io.kvorum.testkit.simulation.Callers.Caller;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.time.Duration;
@@ -102,10 +101,10 @@ final class Session {
 
   /** A new lease, which either the log or its own transactions keep. */
   Lease openLease() {
-    boolean isWrapped = load.random.nextInt(3) == 0;
+    boolean isGuarded = load.random.nextInt(3) == 0;
     Duration timeToLive = Duration.ofSeconds(load.oneOf(1, 3, 4, 10, 16));
-    Lease lease = Lease.open(isWrapped ? Decorated.of(kv()) : kv(), timeToLive);
-    if (isWrapped || timeToLive.toSeconds() < 4) {
+    Lease lease = Lease.open(isGuarded ? kv().guardedBy(any -> {}) : kv(), timeToLive);
+    if (isGuarded || timeToLive.toSeconds() < 4) {
       load.exposedLeases.add(lease);
     }
     return lease;

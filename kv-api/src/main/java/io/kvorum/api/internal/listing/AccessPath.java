@@ -33,7 +33,7 @@ enum AccessPath {
   /**
    * What the store has reported about the keys that it has counted.
    *
-   * @param canCount false for a wrapper
+   * @param canCount false if the store has left the query to a scan
    * @param mayBeTorn see {@link RangeReader#mayBeTorn}
    */
   record Report(boolean canCount, Spread spread, boolean hasExpiries, boolean mayBeTorn) {

@@ -11,8 +11,6 @@ import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
-import io.kvorum.api.internal.TransactionInternals;
-import io.kvorum.api.internal.call.DefaultRead;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -142,12 +140,10 @@ public record ListingRemoval(
     return rows;
   }
 
-  /* Needs only the groups of the range, unlike the readTimestamp of a transaction or a wrapper. */
+  /* Needs only the groups of the range, unlike the readTimestamp of a transaction. */
   private long timestampOf(KeyRange range) {
     try (MvccCursor cursor = owner.store().openCursor(range)) {
       return cursor.readTimestamp();
-    } catch (UnsupportedOperationException ofThirdParty) {
-      return owner.store().readTimestamp(range, DefaultRead.OPTIONS);
     }
   }
 
@@ -156,8 +152,7 @@ public record ListingRemoval(
     int count = 0;
     while (count < keys.size()) {
       for (KeyValue row : KeyPages.first(tx, keys.subList(count, keys.size()), true)) {
-        if (row != null
-            && !Step.isAboutToExpire(TransactionInternals.of(tx).expireAtCovered(row.key()), now)) {
+        if (row != null && !Step.isAboutToExpire(tx.internals().expireAtCovered(row.key()), now)) {
           return count;
         }
         count++;

@@ -125,11 +125,9 @@ public sealed interface RangeReader {
 
     @Override
     public List<@Nullable KeyValue> leadingEntries(List<byte[]> keys) {
-      List<@Nullable KeyValue> leading =
-          options instanceof ReadOptions.At at
-              ? reads().leadingEntries(keys, at.timestamp())
-              : null;
-      return leading != null ? leading : entries(keys);
+      return options instanceof ReadOptions.At at
+          ? reads().leadingEntries(keys, at.timestamp())
+          : entries(keys);
     }
 
     @Override
@@ -172,7 +170,7 @@ public sealed interface RangeReader {
     @Override
     public ListingReads.@Nullable QueryResult query(
         KeyQuery query, KeyRange scope, byte @Nullable [] schemaKey) {
-      TransactionInternals internals = TransactionInternals.of(transaction);
+      TransactionInternals internals = transaction.internals();
       KeyQuery.Answer answer = query instanceof KeyCount count ? internals.count(count) : null;
       return answer == null
           ? null

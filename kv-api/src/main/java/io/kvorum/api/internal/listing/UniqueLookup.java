@@ -6,7 +6,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.codec.KeyFormat;
 import java.util.Arrays;
@@ -39,14 +38,13 @@ public final class UniqueLookup {
     if (reader instanceof RangeReader.OfTransaction in) {
       return find(in.transaction(), bySnapshot);
     } else if (reader instanceof RangeReader.OfStore of && DefaultRead.is(of.options())) {
-      return find(StoreInternals.of(of.kv()).withOneDeadline(), bySnapshot);
+      return find(of.kv().withOneDeadline(), bySnapshot);
     }
     return bySnapshot.get();
   }
 
   private @Nullable KeyValue find(Transaction tx, Supplier<@Nullable KeyValue> bySnapshot) {
-    TransactionInternals.of(tx)
-        .prefetchWithTarget(key, index.rowPrefix(), List.of(index.schemaKey()));
+    tx.internals().prefetchWithTarget(key, index.rowPrefix(), List.of(index.schemaKey()));
     BiPredicate<KeyValue, byte[]> counts = index.confirmation(tx.get(index.schemaKey()));
     byte[] primaryKey = tx.get(key);
     return primaryKey == null
@@ -59,9 +57,6 @@ public final class UniqueLookup {
         StoreInternals.of(kv)
             .listingReads()
             .getAllWithTarget(List.of(key, index.schemaKey()), index.rowPrefix());
-    if (found == null) {
-      return bySnapshot.get();
-    }
     byte[] primaryKey = valueOf(key, found);
     if (primaryKey != null
         && valueOf(rowKeyOf(primaryKey), found) == null) { // the guess may have been wrong

@@ -7,6 +7,7 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.codec.KeyFormat;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -33,6 +34,9 @@ class RangeReaderTest {
         proxy(
             Transaction.class,
             (self, method, arguments) -> {
+              if (method.getName().equals("internals")) {
+                return proxy(TransactionInternals.class, (own, count, query) -> null);
+              }
               List<KeyValue> found =
                   IntStream.range(0, entries)
                       .mapToObj(FORMAT::key)

@@ -25,7 +25,6 @@ public final class KvorumGroups implements TargetFactory {
     return new Replica(folder, place);
   }
 
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   private static final class Replica extends KvorumReplica {
 
     private final int keys;

@@ -29,7 +29,6 @@ public final class KvorumRing implements TargetFactory {
     return new Node(folder, place);
   }
 
-  @SuppressWarnings("deprecation") // its routes can leave out the first group
   private static final class Node extends KvorumReplica {
 
     private final Place place;

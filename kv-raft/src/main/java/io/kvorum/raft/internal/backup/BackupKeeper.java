@@ -198,22 +198,14 @@ public final class BackupKeeper extends ClusterBackup {
     return RestorePoint.areIn(folder) && !RestorePoints.areSetAside(folder);
   }
 
-  /**
-   * Makes this keeper close when the application calls {@code keepBackups} for the same folder on
-   * this node. It serves a caller that cannot know whether the folder is meant for it.
-   */
-  public void yieldToOwnBackups() {
-    first.addYielding(this);
-  }
-
-  public Path folder() {
-    return folder;
-  }
-
   /** Whether this node is the keeper, and has brought the folder up to date at least once. */
   public boolean hasBegun() {
     Archiver running = archiver;
     return running != null && running.hasBegun().getAsBoolean();
+  }
+
+  public Path folder() {
+    return folder;
   }
 
   /** Whether {@link #close} was called. */

@@ -114,7 +114,7 @@ public final class BackupSource implements LogSource {
       throw new InvalidArgumentException(
           "cannot back up only the first group, because the store is sharded (it has"
               + " routes); back up all groups into a new folder, with groups().backup,"
-              + " groups().keepBackups or 'kv backup --sharded'");
+              + " keepClusterBackups or 'kv backup --sharded'");
     }
   }
 

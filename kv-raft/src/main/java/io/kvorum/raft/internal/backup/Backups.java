@@ -40,7 +40,6 @@ public final class Backups implements Archivable, AutoCloseable {
   private final Scheduler scheduler;
   private final Set<LogArchiver> open = ConcurrentHashMap.newKeySet();
   private final Set<LogArchiver> alone = ConcurrentHashMap.newKeySet(); // begun by the user
-  private final Set<BackupKeeper> yielding = ConcurrentHashMap.newKeySet();
   private final RestorableNote note;
   private volatile @Nullable Instant restorable; // written under this
   private volatile @Nullable Instant firstKept; // likewise
@@ -98,37 +97,10 @@ public final class Backups implements Archivable, AutoCloseable {
    *     something else
    */
   public LogArchiver keep(Path folder, Duration every) {
-    source.checkAlone();
-    takeOver(folder, every, false);
-    LogArchiver kept = keep(folder, every, source::checkAlone, this::restores);
+    LogArchiver kept = keep(folder, every, () -> {}, this::restores);
     alone.removeIf(LogArchiver::isClosed);
     alone.add(kept);
     return kept;
-  }
-
-  void addYielding(BackupKeeper keeper) {
-    yielding.add(keeper);
-  }
-
-  /**
-   * Closes the keepers that {@linkplain BackupKeeper#yieldToOwnBackups yield} this folder. A call
-   * that is refused closes none.
-   *
-   * @param ofAll whether the caller backs up all groups
-   */
-  public void takeOver(Path folder, Duration every, boolean ofAll) {
-    Preconditions.notNull(folder, "folder");
-    checkInterval(every);
-    for (BackupKeeper keeper : yielding) {
-      if (keeper
-          .folder()
-          .toAbsolutePath()
-          .normalize()
-          .equals(folder.toAbsolutePath().normalize())) {
-        FolderOwner.checkKindOnDisk(folder, ofAll);
-        keeper.close();
-      }
-    }
   }
 
   /** As {@link #keep(Path, Duration)}, for a keeper, which goes on with all groups by itself. */

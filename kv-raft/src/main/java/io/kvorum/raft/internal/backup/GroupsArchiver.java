@@ -10,7 +10,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
@@ -34,7 +33,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Copies the logs of all groups into one folder, and records restore points. Thread-safe. */
-public final class GroupsArchiver extends GroupsBackup {
+public final class GroupsArchiver {
 
   /** The groups of a store, as the process that archives them sees them. */
   public interface Groups {
@@ -84,7 +82,6 @@ public final class GroupsArchiver extends GroupsBackup {
   private final Groups groups;
   private final Path folder;
   private final Duration every;
-  private final Consumer<GroupsArchiver> whenClosed;
   private final Scheduler scheduler;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread;
@@ -94,50 +91,25 @@ public final class GroupsArchiver extends GroupsBackup {
   // Confined to one thread.
   private Map<String, Archivable> sources = Map.of(); // the first group has the empty name
   private SortedSet<String> omitted = new TreeSet<>();
-  private boolean isKindChecked;
 
   private volatile @Nullable Instant reached;
   private volatile @Nullable KvException problem;
 
   private GroupsArchiver(
-      String node,
-      Groups groups,
-      Path folder,
-      Duration every,
-      Consumer<GroupsArchiver> whenClosed,
-      Scheduler scheduler) {
+      String node, Groups groups, Path folder, Duration every, Scheduler scheduler) {
     this.node = node;
     this.groups = groups;
     this.folder = folder;
     this.every = every;
     this.scheduler = scheduler;
     this.progress = new Progress(folder, scheduler);
-    this.whenClosed = whenClosed;
     this.thread = scheduler.thread("kvorum-" + node + "-backup", Stage.observed(this::run));
   }
 
-  /**
-   * Starts to archive all groups in the folder, with a full backup now and at the given interval.
-   */
-  public static GroupsArchiver keep(
-      String node,
-      Groups groups,
-      Path folder,
-      Duration every,
-      Consumer<GroupsArchiver> whenClosed,
-      Scheduler scheduler) {
-    FolderOwner.checkKindOnDisk(folder, true);
-    groups.first().expect();
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, whenClosed, scheduler);
-    backup.thread.start();
-    return backup;
-  }
-
-  /** As {@link #keep}, in a folder that the caller has checked. */
+  /** Starts to archive in a folder that the caller has checked, with regular full backups. */
   static GroupsArchiver ofKeeper(
       String node, Groups groups, Path folder, Duration every, Scheduler scheduler) {
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, one -> {}, scheduler);
-    backup.isKindChecked = true;
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, scheduler);
     backup.thread.start();
     return backup;
   }
@@ -148,8 +120,7 @@ public final class GroupsArchiver extends GroupsBackup {
    */
   public static Instant once(String node, Groups groups, Path folder, Scheduler scheduler) {
     FolderOwner.checkKind(folder, true);
-    GroupsArchiver backup =
-        new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {}, scheduler);
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, Duration.ofDays(1), scheduler);
     try {
       Instant reached = backup.follow();
       backup.awaitBackups();
@@ -161,20 +132,19 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
-  @Override
-  public Optional<Instant> reached() {
+  /** The newest restore point; empty as long as there is none. */
+  Optional<Instant> reached() {
     return Optional.ofNullable(reached);
   }
 
-  @Override
-  public Optional<KvException> problem() {
+  Optional<KvException> problem() {
     return Optional.ofNullable(problem)
         .or(progress::stall)
         .or(() -> kept.values().stream().flatMap(group -> group.problem().stream()).findFirst());
   }
 
   /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
-  public BackupStatus status() {
+  BackupStatus status() {
     Stream<BackupStatus> own =
         Stream.of(new BackupStatus(true, problem(), Optional.empty(), every));
     return Backups.together(Stream.concat(own, kept.values().stream().map(LogArchiver::status)))
@@ -259,10 +229,6 @@ public final class GroupsArchiver extends GroupsBackup {
   /* A group that has received keys since the last pass must be archived before the restore
    * point. */
   private Instant follow() throws IOException {
-    if (!isKindChecked) {
-      FolderOwner.checkKind(folder, true);
-      isKindChecked = true;
-    }
     while (true) {
       Map<String, Archivable> next = new HashMap<>(groups.sources());
       next.put("", groups.first());
@@ -402,13 +368,12 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
-  @Override
-  public void close() {
+  /** Records a last restore point, and stops. Idempotent. */
+  void close() {
     StackReserve.checkStep();
     closing.countDown();
     long end = scheduler.nanos() + TimeUnit.MINUTES.toNanos(1);
     boolean unused =
         Blocking.despiteInterrupts(() -> Blocking.join(thread, end - scheduler.nanos()));
-    whenClosed.accept(this);
   }
 }

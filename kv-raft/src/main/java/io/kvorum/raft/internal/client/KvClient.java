@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
+import io.kvorum.api.Guard;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -17,23 +18,16 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
-import io.kvorum.api.internal.CommitListeners;
-import io.kvorum.api.internal.DiskReads;
-import io.kvorum.api.internal.ListingReads;
-import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.WrappedStore;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
-import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupReads.Scan;
 import io.kvorum.raft.internal.client.group.GroupWrites;
-import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.client.txn.KeyOrder;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.AuditEvent;
@@ -65,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * The replicated store with one timeout: checks each call, times it, and sends it to the groups
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
-public final class KvClient implements ReplicatedKv, StoreInternals {
+public final class KvClient implements ReplicatedKv {
 
   private static final byte[] NO_BYTES = {};
 
@@ -103,38 +97,8 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
-  public long reads(Way way) {
-    return router.observation().counts().reads().reads(way);
-  }
-
-  @Override
-  public DiskReads diskReads() {
-    return router.group().store().prefetching().diskReads();
-  }
-
-  @Override
-  public long delayedByHoldersNanos() {
-    return router.observation().counts().reads().delayedByHoldersNanos();
-  }
-
-  @Override
-  public Duration callTimeout() {
-    return timeout;
-  }
-
-  @Override
   public ReplicatedKv withOneDeadline() {
     return new KvClient(router, threads, times, timeout, deadline());
-  }
-
-  @Override
-  public @Nullable CommitListeners commitListeners() {
-    return CurrentTransaction.transactionOf(router.storeId());
-  }
-
-  @Override
-  public long besideBody(LongSupplier write) {
-    return CurrentTransaction.outside(write);
   }
 
   /* Times a call until its end, and then hands it to the threads for code of users. */
@@ -521,11 +485,6 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
-  public long readTimestamp(ReadOptions options) {
-    return readTimestamp(KeyRange.all(), options);
-  }
-
-  @Override
   public long readTimestamp(KeyRange range, ReadOptions options) {
     Deadline deadline = check(range, options);
     StoreReads.Scan checked = StoreReads.ofRange(router.storeId(), range, false, options);
@@ -596,7 +555,7 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
     return new RangeCalls(this, router, threads);
   }
 
-  // ---- watches, maps, leases -----------------------------------------------------------------
+  // ---- watches and views ---------------------------------------------------------------------
 
   @Override
   public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs) {
@@ -627,23 +586,13 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   }
 
   @Override
-  public MapPrefixes mapPrefixes() {
-    return router.prefixes();
+  public StoreInternals internals() {
+    return new ClientInternals(this, router, threads, times, timeout);
   }
 
   @Override
-  public LeaseLog leaseLog() {
-    return router.leases();
-  }
-
-  @Override
-  public boolean belongTo(ReplicatedKv kv) {
-    return kv == this;
-  }
-
-  @Override
-  public ListingReads listingReads() {
-    return new ListingCalls(this, router, times);
+  public List<Guard> guards() {
+    return List.of();
   }
 
   @Override
@@ -654,22 +603,6 @@ public final class KvClient implements ReplicatedKv, StoreInternals {
   @Override
   public KvClient withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
-    WrappedStore.reached(this);
     return new KvClient(router, threads, times, newTimeout, null);
-  }
-
-  @Override
-  public Object owner() {
-    return threads.owner;
-  }
-
-  @Override
-  public ClassLoader classLoader() {
-    return threads.scheduler().classLoader();
-  }
-
-  @Override
-  public boolean isClosedForGood() {
-    return router.group().lifecycle().isClosing();
   }
 }

@@ -178,7 +178,11 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
                   }
                   ReadOptions.At at =
                       new ReadOptions.At(
-                          client.within(deadline).listingReads().snapshotOf(scope, options));
+                          client
+                              .within(deadline)
+                              .internals()
+                              .listingReads()
+                              .snapshotOf(scope, options));
                   KeyQuery.Answer answer =
                       isInBody
                           ? countInBody(routing, (KeyCount) query, at, deadline)

@@ -3,7 +3,6 @@ package io.kvorum.records.internal.queue;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.time.SkippedTime;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeClock implements InstantSource {
   private final ReplicatedKv kv;
 
-  /** Found at the first use, because a wrapper of the store may wait for its node. */
+  /** Found at the first use, because a lazy proxy of the store may wait for its node. */
   private volatile @Nullable SkippedTime skipped;
 
   public NodeClock(ReplicatedKv kv) {
@@ -24,8 +23,7 @@ public final class NodeClock implements InstantSource {
   public Instant instant() {
     SkippedTime time = skipped;
     if (time == null) {
-      LeaseLog ofNode = StoreInternals.of(kv).target().leaseLog();
-      time = ofNode == null ? new SkippedTime() : ofNode.skippedTime();
+      time = StoreInternals.of(kv).leaseLog().skippedTime();
       skipped = time;
     }
     return Instant.now().plusNanos(time.nanos());

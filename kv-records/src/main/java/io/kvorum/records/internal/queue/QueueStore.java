@@ -15,7 +15,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.ProcessName;
-import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.listing.ListingOwner;
 import io.kvorum.records.internal.JobFailure;
@@ -800,7 +799,7 @@ public final class QueueStore {
 
   /** Lets a client fetch keys in one request, before the transaction reads them one by one. */
   static void prefetch(Transaction tx, Stream<byte[]> keys) {
-    TransactionInternals.of(tx).prefetch(keys::toList, List.of());
+    tx.internals().prefetch(keys::toList, List.of());
   }
 
   private static List<KeyValue> getAll(Transaction tx, Stream<byte[]> keys) {

@@ -40,9 +40,8 @@
  * }</pre>
  *
  * <p>A job has no details if its id has the "a" and the ticket's time, and the ticket has no "+".
- * Release 0.5 ignores details and recurring jobs, and may leave details outdated or without a job.
- * Releases before 0.7 write no failure and no interruptions, and drop both when they rewrite the
- * key.
+ * Workers of release 0.5 may have left stored details outdated, or without a job. Releases before
+ * 0.7 write no failure and no interruptions, and drop both when they rewrite the key.
  */
 @NullMarked
 package io.kvorum.records.internal.queue;

@@ -4,7 +4,6 @@ package io.kvorum.records.internal.table;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
@@ -110,7 +109,7 @@ final class BuildStep {
     for (int i = 0; i < entries.size(); i++) {
       byte[] rowKey = rowKeys.get(i);
       byte[] primaryKey = table.primaryKey(rowKey);
-      boolean expires = TransactionInternals.of(tx).expireAtCovered(rowKey) != 0;
+      boolean expires = tx.internals().expireAtCovered(rowKey) != 0;
       for (Index.Entry entry : entries.get(i)) {
         if (entry.isExclusive()) {
           table.checkUnique(tx, schema, index, entry, primaryKey, owners.get(entry.key()));

@@ -5,7 +5,6 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
@@ -52,8 +51,7 @@ public final class RowPrefetch {
         });
     int fetched = 1;
     while (fetched < rows.size()
-        && !TransactionInternals.of(tx)
-            .needsRequest(table.rowKey(rows.get(fetched).primaryKey()))) {
+        && !tx.internals().needsRequest(table.rowKey(rows.get(fetched).primaryKey()))) {
       fetched++;
     }
     List<RowStore.Encoded> leading = rows.subList(0, fetched);
@@ -120,7 +118,7 @@ public final class RowPrefetch {
   }
 
   void keys(Transaction tx, Supplier<Stream<byte[]>> keys) {
-    TransactionInternals.of(tx)
+    tx.internals()
         .prefetch(
             () -> keys.get().filter(key -> key.length <= MvccStore.MAX_KEY_BYTES).toList(),
             List.of(table.schemaKey));

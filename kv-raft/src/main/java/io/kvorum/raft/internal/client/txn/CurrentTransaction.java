@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.TransactionInternals;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +84,7 @@ public record CurrentTransaction(
   }
 
   /** The store of a transaction; null if its body does not run in this thread. */
-  static @Nullable StoreId storeOf(Transaction transaction) {
+  static @Nullable StoreId storeOf(TransactionInternals transaction) {
     for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
       if (body.transaction == transaction) {
         return body.store;

@@ -41,7 +41,7 @@ public final class StoreId {
   /** See {@link io.kvorum.api.ReplicatedKv#owns}. */
   public boolean owns(Transaction transaction) {
     Preconditions.notNull(transaction, "transaction");
-    StoreId other = CurrentTransaction.storeOf(transaction);
+    StoreId other = CurrentTransaction.storeOf(transaction.internals());
     if (other == null || other == this) {
       return true;
     }

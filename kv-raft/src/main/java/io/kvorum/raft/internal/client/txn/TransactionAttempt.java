@@ -7,7 +7,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.CommitListeners;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
@@ -25,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  * One run of a transaction's body, in one group or over several. It belongs to the thread that made
  * it, see {@link ThreadConfinement}.
  */
-public abstract sealed class TransactionAttempt
-    implements Transaction, TransactionInternals, CommitListeners
+public abstract sealed class TransactionAttempt implements Transaction, TransactionInternals
     permits OpenTransaction, DistributedTransaction {
 
   /** Opens values as streams. */
@@ -119,13 +117,18 @@ public abstract sealed class TransactionAttempt
   abstract List<KeyValue> scan(KeyRange range, int limit, boolean reverse);
 
   @Override
-  public final boolean belongTo(Transaction tx) {
-    return tx == this;
+  public final TransactionInternals internals() {
+    return this;
   }
 
+  /** Copies a value that is not large. */
   @Override
-  public final boolean canDefer() {
-    return true;
+  public boolean copy(byte[] from, byte[] to) {
+    byte[] value = get(from);
+    if (value != null) {
+      put(to, value);
+    }
+    return value != null;
   }
 
   @Override

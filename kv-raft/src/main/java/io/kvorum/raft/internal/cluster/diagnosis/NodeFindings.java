@@ -181,7 +181,10 @@ public final class NodeFindings {
 
   private Optional<Finding> coldReads(SortedMap<String, Replica> running) {
     return running.entrySet().stream()
-        .map(each -> Map.entry(each.getKey(), each.getValue().kv().diskReads().recentApplyWait()))
+        .map(
+            each ->
+                Map.entry(
+                    each.getKey(), each.getValue().kv().internals().diskReads().recentApplyWait()))
         .max(Map.Entry.comparingByValue())
         .filter(most -> most.getValue() >= MIN_APPLY_WAIT)
         .map(

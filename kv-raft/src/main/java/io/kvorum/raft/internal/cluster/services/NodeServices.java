@@ -11,7 +11,6 @@ import io.kvorum.api.UnknownGroupException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
@@ -59,7 +58,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +78,6 @@ public final class NodeServices implements NodeExtension {
   private final ReplicaAdmin firstAdmin;
   private final GroupRestore restore;
   private final ClusterDiagnosis diagnosis;
-  private final Set<GroupsArchiver> keptBackups = ConcurrentHashMap.newKeySet();
   private final Set<BackupKeeper> keepers = ConcurrentHashMap.newKeySet();
 
   /**
@@ -253,19 +250,6 @@ public final class NodeServices implements NodeExtension {
     return GroupsArchiver.once(context.id(), kept(folder), folder, context.scheduler());
   }
 
-  /** See {@link io.kvorum.raft.KvGroups#keepBackups}. */
-  public GroupsBackup keepBackups(Path folder, Duration every) {
-    Preconditions.notNull(folder, "folder");
-    Backups.checkInterval(every);
-    first.state().lifecycle().check();
-    firstAdmin.backups().takeOver(folder, every, true);
-    GroupsArchiver kept =
-        GroupsArchiver.keep(
-            context.id(), kept(folder), folder, every, keptBackups::remove, context.scheduler());
-    keptBackups.add(kept);
-    return kept;
-  }
-
   /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
   public ClusterBackup keepClusterBackups(
       Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
@@ -292,11 +276,7 @@ public final class NodeServices implements NodeExtension {
   /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
   public Optional<BackupStatus> backupStatus() {
     return Backups.together(
-        Stream.of(
-                keepers.stream().filter(keeper -> !keeper.isClosed()).map(BackupKeeper::status),
-                keptBackups.stream().map(GroupsArchiver::status),
-                firstAdmin.backups().status().stream())
-            .flatMap(Function.identity()));
+        keepers.stream().filter(keeper -> !keeper.isClosed()).map(BackupKeeper::status));
   }
 
   /**
@@ -449,7 +429,6 @@ public final class NodeServices implements NodeExtension {
   @Override
   public void close() {
     keepers.forEach(ClusterBackup::close);
-    keptBackups.forEach(GroupsBackup::close);
     sharding.close();
     reconciler.close();
   }

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.internal.DiskReads;
+import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.MapPrefixes;
+import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.lock.LeaseLog;
+import io.kvorum.raft.internal.client.txn.CurrentTransaction;
+import io.kvorum.raft.internal.group.health.TimeObservers;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/** The internals of a {@link KvClient}, and so of every wrapper around it. */
+record ClientInternals(
+    KvClient client, Router router, CallThreads threads, TimeObservers times, Duration timeout)
+    implements StoreInternals {
+
+  @Override
+  public long reads(Way way) {
+    return router.observation().counts().reads().reads(way);
+  }
+
+  @Override
+  public DiskReads diskReads() {
+    return router.group().store().prefetching().diskReads();
+  }
+
+  @Override
+  public long delayedByHoldersNanos() {
+    return router.observation().counts().reads().delayedByHoldersNanos();
+  }
+
+  @Override
+  public Duration callTimeout() {
+    return timeout;
+  }
+
+  @Override
+  public long besideBody(LongSupplier write) {
+    return CurrentTransaction.outside(write);
+  }
+
+  @Override
+  public MapPrefixes mapPrefixes() {
+    return router.prefixes();
+  }
+
+  @Override
+  public LeaseLog leaseLog() {
+    return router.leases();
+  }
+
+  @Override
+  public ListingReads listingReads() {
+    return new ListingCalls(client, router, times);
+  }
+
+  @Override
+  public Object owner() {
+    return threads.owner;
+  }
+
+  @Override
+  public ClassLoader classLoader() {
+    return threads.scheduler().classLoader();
+  }
+
+  @Override
+  public boolean isClosedForGood() {
+    return router.group().lifecycle().isClosing();
+  }
+}
