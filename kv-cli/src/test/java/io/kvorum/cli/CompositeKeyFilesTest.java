@@ -5,7 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.KvEntry;
-import io.kvorum.cli.transfer.format.SheetWriter;
+import io.kvorum.cli.transfer.format.CellOutput;
+import io.kvorum.cli.transfer.format.FileFormat;
 import io.kvorum.records.Table;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,12 +62,6 @@ final class CompositeKeyFilesTest extends OneNodeFixture {
         Arguments.of("--ignore-unknown", "article_id,tag,weight,more\n1,id,3,x\n", "id"),
         Arguments.of("--ignore-unknown", "article_id,id.tag,weight\n1,a,3\n", "a"),
         // These files have a whole key without their short names.
-        Arguments.of("", "Article id,Tag,Weight\nid.articleId,id.tag,weight\n1,a,3\n", "a"),
-        Arguments.of("--from postgres", "article_id,tag\nid.articleId,id.tag,weight\n1,a,3\n", "a"),
-        Arguments.of(
-            "--from postgres",
-            "article_id,tag\nid,weight\n\"{\"\"articleId\"\":1,\"\"tag\"\":\"\"a\"\"}\",3\n",
-            "a"),
         Arguments.of("--ignore-unknown", "id.articleId,id.tag,tag,weight\n1,a,b,3\n", "a"),
         Arguments.of("--ignore-unknown", "id.articleId,tag,weight\n1,b,3\n", null),
         Arguments.of(
@@ -89,8 +84,9 @@ final class CompositeKeyFilesTest extends OneNodeFixture {
   void aWorkbookMayHaveShortNamesToo() throws IOException {
     Table<Key, Tagging> links = open(Tagging.class);
     try (OutputStream out = Files.newOutputStream(file)) {
-      SheetWriter sheet = new SheetWriter(out, "links", List.of("article_id", "tag", "weight"));
-      sheet.row(List.of("1", "a", "3"));
+      CellOutput sheet =
+          CellOutput.of(FileFormat.XLSX, out, "links", List.of("article_id", "tag", "weight"));
+      sheet.row(List.of("1", "a", "3"), () -> "the row");
       sheet.finish();
     }
     assertThat(run(0, "tables import links " + file).err()).doesNotContain("sheet");

@@ -298,6 +298,13 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
   }
 
   @Test
+  void aLineOfSumsIsNoRowUnlessAnExportHasIt() throws IOException {
+    assertThat(load("samples", "id,count\na,1\nTotal,1").err()).contains("line 3", "line of sums");
+    assertThat(table.get("Total")).isNull();
+    assertThat(load("samples", "\"id\",\"count\"\n\"Total\",\"1\"").code()).isZero();
+  }
+
+  @Test
   void errorValuesAndMixedDatesAreRefused() throws IOException {
     assertThat(load("samples", "id,note\nnew,#N/A").code()).isEqualTo(2);
     assertThat(load("samples", "id,note\nnew,\"#N/A\"").code()).isZero();

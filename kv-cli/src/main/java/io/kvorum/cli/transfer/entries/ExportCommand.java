@@ -11,13 +11,12 @@ import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.cli.transfer.format.CsvFile;
+import io.kvorum.cli.transfer.format.EntryCells;
 import io.kvorum.cli.transfer.format.EntryOutput;
 import io.kvorum.cli.transfer.format.ExpiryOptions;
 import io.kvorum.cli.transfer.format.FileFormat;
 import io.kvorum.cli.transfer.format.JsonLines;
 import io.kvorum.cli.transfer.format.Target;
-import io.kvorum.cli.transfer.format.XlsxOutput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.OptionalLong;
@@ -110,7 +109,6 @@ public final class ExportCommand implements Callable<Integer> {
 
   private Unloading write(KeySpace from, KeyRange keys, EntryOutput entries) throws IOException {
     try (Progress progress = new Progress("exporting", "entries", -1)) {
-
       Unloading done = new Unloading(entries, withoutLarge, expiries.areWritten(), progress);
       from.forEach(keys, false, done);
       entries.finish();
@@ -119,14 +117,8 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   private EntryOutput output(FileFormat layout, OutputStream out) throws IOException {
-    boolean withExpiries = expiries.areWritten();
-    return switch (layout) {
-      case JSON -> new JsonLines.Output(Target.text(out), forms.keys(), forms.values());
-      case CSV ->
-          new CsvFile.Output(Target.text(out), ',', forms.keys(), forms.values(), withExpiries);
-      case TSV ->
-          new CsvFile.Output(Target.text(out), '\t', forms.keys(), forms.values(), withExpiries);
-      case XLSX -> new XlsxOutput(out, forms.keys(), forms.values(), withExpiries);
-    };
+    return layout == FileFormat.JSON
+        ? new JsonLines.Output(Target.text(out), forms.keys(), forms.values())
+        : new EntryCells(layout, out, forms.keys(), forms.values(), expiries.areWritten());
   }
 }

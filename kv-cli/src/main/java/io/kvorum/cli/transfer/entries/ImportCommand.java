@@ -128,7 +128,7 @@ public final class ImportCommand implements Callable<Integer> {
     if (!isSorted[0]) {
       checkRepetitions(source, maxValueBytes);
     }
-    notices.sentences(source.name()).forEach(terminal::say);
+    notices.sentences(source.name(), "keys and values").forEach(terminal::say);
     if (entries[0] == 0 && source.isFile()) {
       throw new InvalidInputException(source.name() + " holds no entry");
     }

@@ -49,11 +49,7 @@ public interface CsvCells {
   /** Null at the end. */
   CsvRows.@Nullable Row next() throws IOException;
 
-  /**
-   * Returns null for a database's null.
-   *
-   * @param isText whether the column takes any text
-   */
+  /** The text, or null for a database's null. A column that takes any text has more readings. */
   default @Nullable String text(Place place, boolean isText, CsvRows.Cell cell) throws IOException {
     return cell.text();
   }

@@ -3,26 +3,17 @@ package io.kvorum.cli.transfer.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.KeyValue;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Field;
 import io.kvorum.cli.text.JsonEntry;
-import io.kvorum.cli.text.Shown;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.Writer;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.IntPredicate;
-import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVPrinter;
-import org.apache.commons.csv.QuoteMode;
 import org.jspecify.annotations.Nullable;
 
-/** Entries as the rows of a spreadsheet. One thread. */
+/** Reads entries from the rows of a spreadsheet. One thread. */
 public final class CsvFile {
 
   /** Characters of a row beside its value: the key and other columns. */
@@ -181,78 +172,6 @@ public final class CsvFile {
       throw row.place()
           .refused(
               "the " + name + " is " + Place.quoted(cell.text()) + ", which " + e.getMessage());
-    }
-  }
-
-  /** Quotes every cell, so that no spreadsheet trims or splits one. */
-  public static CSVPrinter printer(Appendable out, char separator) throws IOException {
-    return new CSVPrinter(
-        out,
-        CSVFormat.DEFAULT
-            .builder()
-            .setDelimiter(separator)
-            .setQuoteMode(QuoteMode.ALL)
-            .setRecordSeparator('\n')
-            .get());
-  }
-
-  /** Writes entries. */
-  public static final class Output implements EntryOutput {
-
-    private final CSVPrinter out;
-    private final Field key;
-    private final Field value;
-    private final boolean withExpiries;
-
-    public Output(Writer out, char separator, ByteForm keys, ByteForm values, boolean withExpiries)
-        throws IOException {
-      this.out = printer(out, separator);
-      this.key = new Field(true, keys);
-      this.value = new Field(false, values);
-      this.withExpiries = withExpiries;
-      row(key.name(), value.name(), JsonEntry.EXPIRY);
-    }
-
-    @Override
-    public void add(KeyValue entry, @Nullable Instant expiry) throws IOException {
-      row(cell(key, entry), cell(value, entry), Objects.toString(expiry, ""));
-    }
-
-    @Override
-    public void finish() throws IOException {
-      out.flush();
-    }
-
-    private void row(String first, String second, String expiry) throws IOException {
-      out.printRecord(withExpiries ? List.of(first, second, expiry) : List.of(first, second));
-    }
-
-    private static String cell(Field field, KeyValue entry) {
-      return SpreadsheetCell.guarded(
-          text(field, entry, Output::isControl)); // Base64 may begin with +
-    }
-
-    /** The key or the value for a cell; refused if it is not text, or has such a character. */
-    static String text(Field field, KeyValue entry, IntPredicate isControl) {
-      String text = field.form().write(field.isKey() ? entry.key() : entry.value());
-      if (text == null || text.chars().anyMatch(isControl)) {
-        String what = field.isKey() ? "key" : "value";
-        throw new InvalidInputException(
-            "cannot export the entry: the "
-                + what
-                + " of "
-                + Shown.bytes(entry.key())
-                + (text == null ? " is not text" : " has control characters")
-                + "; add --"
-                + what
-                + "s base64, or export JSON lines, which can hold any bytes");
-      }
-      return text;
-    }
-
-    /* CSV has no way to write them that a terminal or a spreadsheet does not obey or drop. */
-    private static boolean isControl(int each) {
-      return Character.isISOControl(each) && each != '\t' && each != '\r' && each != '\n';
     }
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.apache.commons.io.IOUtils;
 
 /**
  * The row of a CSV file that names its columns. People put titles and empty lines above it, and
@@ -76,7 +77,6 @@ public record CsvHeader(
         }
         return header;
       }
-
       begun = endsWithinCell(begun + line) ? begun + line + '\n' : "";
     }
     return Optional.empty();
@@ -109,11 +109,7 @@ public record CsvHeader(
   private static List<String> firstLines(BufferedReader in) throws IOException {
     char[] start = new char[LOOK_CHARS];
     in.mark(LOOK_CHARS);
-    int filled = 0;
-    for (int read = 0; read >= 0 && filled < start.length; ) {
-      read = in.read(start, filled, start.length - filled);
-      filled += Math.max(0, read);
-    }
+    int filled = IOUtils.read(in, start);
     in.reset();
     String text = new String(start, 0, filled);
     if (filled == start.length) {

@@ -4,10 +4,7 @@ package io.kvorum.cli.transfer.format;
 import io.kvorum.cli.text.Shown;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.util.EnumMap;
 import java.util.Locale;
-import java.util.Map;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +28,6 @@ final class DatabaseCells implements CsvCells {
   private static final String NULL = "\\N";
   private static final String WORD_NULL = "NULL";
 
-  /** A cell that shows the form of its file. */
-  private enum Evidence {
-    NULL_MARK,
-    QUOTES,
-    STRAY_QUOTE
-  }
-
   private final Origin from;
   private final Source source;
   private final Notices notices;
@@ -46,8 +36,10 @@ final class DatabaseCells implements CsvCells {
   private final CsvRows rows;
   private final int columns;
 
-  /** Whether any cell of the file is such evidence; found out when it first matters. */
-  private final Map<Evidence, Boolean> found = new EnumMap<>(Evidence.class);
+  // What the cells of the whole file show of its form; found out when it first matters.
+  private boolean isSurveyed;
+  private boolean marksNulls;
+  private boolean provesQuoting;
 
   DatabaseCells(
       Origin from,
@@ -135,7 +127,7 @@ final class DatabaseCells implements CsvCells {
     if (!cell.isQuoted() && isNull(place, isText, text)) {
       return null;
     } else if (!syntax.hasQuotes() && isText && looksEnclosed(text)) {
-      checkFormat(Evidence.STRAY_QUOTE, "a text with or without the double quotes around it");
+      checkFormat("a text with or without the double quotes around it");
     }
     return syntax.hasEscapes() && text.indexOf('\\') >= 0 ? unescaped(text) : text;
   }
@@ -145,10 +137,11 @@ final class DatabaseCells implements CsvCells {
   }
 
   /* The separator only suggests the form, except that MySQL's client never encloses a cell. */
-  private void checkFormat(Evidence proof, String readings) throws IOException {
+  private void checkFormat(String readings) throws IOException {
+    survey();
     if (source.format() == null
         && !(from == Origin.MYSQL && syntax.separator() == '\t')
-        && !has(proof)) {
+        && !provesQuoting) {
       throw new IllegalArgumentException(
           "can be "
               + readings
@@ -165,7 +158,7 @@ final class DatabaseCells implements CsvCells {
       notices.add(
           place, "took an empty cell for null; sqlite3 -json tells null from the empty text");
     } else if (cell.equals(NULL) && from == Origin.POSTGRES) {
-      checkFormat(Evidence.QUOTES, "null or a text");
+      checkFormat("null or a text");
     }
     return cell.isEmpty();
   }
@@ -174,7 +167,9 @@ final class DatabaseCells implements CsvCells {
   private boolean isWordNull(Place place, boolean isText) throws IOException {
     if (syntax.hasQuotes() || !isText) {
       return true;
-    } else if (syntax.separator() != '\t' || has(Evidence.NULL_MARK)) {
+    }
+    survey();
+    if (syntax.separator() != '\t' || marksNulls) {
       return false;
     }
     notices.add(
@@ -182,24 +177,21 @@ final class DatabaseCells implements CsvCells {
     return true;
   }
 
-  private boolean has(Evidence wanted) throws IOException {
-    Predicate<CsvRows.Cell> test =
-        switch (wanted) {
-          case NULL_MARK -> cell -> cell.text().equals(NULL);
-          case QUOTES -> CsvRows.Cell::isQuoted;
-          case STRAY_QUOTE -> cell -> cell.text().startsWith("\"") && !looksEnclosed(cell.text());
-        };
-    if (!found.containsKey(wanted)) {
-      try (BufferedReader text = source.text()) {
-        CsvRows all = new CsvRows(text, syntax, new Place(source.name(), 1), limit);
-        CsvRows.Row row = all.next();
-        while (row != null && row.cells().stream().noneMatch(test)) {
-          row = all.next();
+  private void survey() throws IOException {
+    if (isSurveyed) {
+      return;
+    }
+    isSurveyed = true;
+    try (BufferedReader text = source.text()) {
+      CsvRows all = new CsvRows(text, syntax, new Place(source.name(), 1), limit);
+      for (CsvRows.Row row = all.next(); row != null; row = all.next()) {
+        for (CsvRows.Cell cell : row.cells()) {
+          marksNulls |= cell.text().equals(NULL);
+          boolean hasStrayQuote = cell.text().startsWith("\"") && !looksEnclosed(cell.text());
+          provesQuoting |= cell.isQuoted() || hasStrayQuote;
         }
-        found.put(wanted, row != null);
       }
     }
-    return found.getOrDefault(wanted, false);
   }
 
   /* An escape that the database never writes shows a file of another form. */

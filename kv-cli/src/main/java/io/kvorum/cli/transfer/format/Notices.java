@@ -36,11 +36,7 @@ public final class Notices {
   private final Map<String, Lines> kinds = new LinkedHashMap<>();
   private final Set<String> dropped = new LinkedHashSet<>();
 
-  /**
-   * Counts one case of a kind.
-   *
-   * @param what the same text for each case of its kind
-   */
+  /** Counts one case. All cases of a kind have the same text. */
   public void add(Place place, String what) {
     Lines lines = kinds.computeIfAbsent(what, kind -> new Lines());
     if (lines.last != place.line() && lines.count++ < MAX_LINES) {
@@ -59,15 +55,7 @@ public final class Notices {
     }
   }
 
-  public List<String> sentences(String file) {
-    return sentences(file, "keys and values");
-  }
-
-  /**
-   * Returns one sentence for each kind.
-   *
-   * @param read names the content that is not dropped
-   */
+  /** Returns one sentence for each kind; {@code read} names the content that is not dropped. */
   public List<String> sentences(String file, String read) {
     List<String> all = new ArrayList<>();
     if (!dropped.isEmpty()) {

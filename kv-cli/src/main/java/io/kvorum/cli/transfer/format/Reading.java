@@ -34,10 +34,6 @@ public record Reading(String file, int maxValueBytes, Notices notices, EntryVisi
     XlsxFile.read(archive, this, progress);
   }
 
-  Place at(long line) {
-    return new Place(file, line);
-  }
-
   /**
    * Checks an entry, and hands it on.
    *

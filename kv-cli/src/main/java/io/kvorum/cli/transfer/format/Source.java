@@ -28,6 +28,11 @@ public final class Source implements AutoCloseable {
 
   private static final int LOOK_CHARS = 1 << 14;
 
+  private static final String ZIP = "504b0304";
+
+  /** The container of an encrypted workbook, and of the format before .xlsx. */
+  private static final String COMPOUND_FILE = "d0cf11e0";
+
   /** By the first bytes of a compressed file. */
   private static final Map<String, String> UNPACKERS =
       Map.of("1f8b08", "gunzip", "28b52ffd", "unzstd", "fd377a585a00", "unxz");
@@ -158,9 +163,10 @@ public final class Source implements AutoCloseable {
   }
 
   public void read(String task, Content reading) {
-    FileFormat format = options.format;
     try {
-      if (format == null ? XlsxFile.isOne(new FromStart(count -> {})) : format == FileFormat.XLSX) {
+      String start = HexFormat.of().formatHex(new FromStart(count -> {}).readNBytes(8));
+      checkKind(start);
+      if (format() == null ? start.startsWith(ZIP) : format() == FileFormat.XLSX) {
         readWorkbook(task, reading);
       } else {
         readText(task, reading);
@@ -175,7 +181,6 @@ public final class Source implements AutoCloseable {
       throw new InvalidInputException(
           name + " is a workbook, which " + from() + " does not write; leave out --from");
     }
-    XlsxFile.checkKind(name, new FromStart(count -> {}));
     try (Progress progress = new Progress(task, "rows", -1);
         XlsxArchive archive = XlsxArchive.open(name, new FromStart(count -> {}))) {
       reading.readWorkbook(archive, progress);
@@ -183,7 +188,6 @@ public final class Source implements AutoCloseable {
   }
 
   private void readText(String task, Content reading) throws IOException {
-    checkNotCompressed();
     try (Progress progress = new Progress(task, "bytes", content.size())) {
       BufferedReader text = text(progress);
       if (isJson(text)) {
@@ -194,20 +198,18 @@ public final class Source implements AutoCloseable {
     }
   }
 
-  private void checkNotCompressed() throws IOException {
-    String start = HexFormat.of().formatHex(new FromStart(count -> {}).readNBytes(8));
-    UNPACKERS.forEach(
-        (magic, program) -> {
-          if (start.startsWith(magic)) {
-            throw new InvalidInputException(
-                name
-                    + " is compressed; unpack it with "
-                    + program
-                    + ", or pipe the output of "
-                    + program
-                    + " -c into this command, with - as the file");
-          }
-        });
+  private void checkKind(String start) {
+    if (start.startsWith(COMPOUND_FILE)) {
+      throw new InvalidInputException(
+          name + " has a password or the older .xls format; save it as .xlsx without a password");
+    }
+    for (Map.Entry<String, String> each : UNPACKERS.entrySet()) {
+      if (start.startsWith(each.getKey())) {
+        String advice = "unpack it, or pipe the output of " + each.getValue() + " -c";
+        throw new InvalidInputException(
+            name + " is compressed; " + advice + " into this command, with - as the file");
+      }
+    }
   }
 
   private BufferedReader text(Progress progress) throws IOException {

@@ -5,8 +5,6 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Progress;
 import java.io.IOException;
-import java.io.InputStream;
-import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +16,6 @@ final class XlsxFile implements CsvCells {
 
   static final int MAX_COLUMNS = 16_384;
 
-  private static final String ZIP = "504b0304";
-
-  /** The container of an encrypted workbook, and of the format before .xlsx. */
-  private static final String COMPOUND_FILE = "d0cf11e0";
-
   private final SheetBody rows;
   private final CsvHeader header;
   private final Reading reading;
@@ -33,25 +26,6 @@ final class XlsxFile implements CsvCells {
     this.header = header;
     this.reading = reading;
     this.progress = progress;
-  }
-
-  /** Whether a file begins as a workbook does, which no text does. */
-  static boolean isOne(InputStream file) throws IOException {
-    return List.of(ZIP, COMPOUND_FILE).contains(start(file));
-  }
-
-  /** Refuses a workbook of a kind that cannot be read. */
-  static void checkKind(String name, InputStream file) throws IOException {
-    if (start(file).equals(COMPOUND_FILE)) {
-      throw new InvalidInputException(
-          name
-              + " is protected by a password or uses the older .xls format; save it as .xlsx"
-              + " without a password");
-    }
-  }
-
-  private static String start(InputStream file) throws IOException {
-    return HexFormat.of().formatHex(file.readNBytes(4));
   }
 
   /**
@@ -78,13 +52,12 @@ final class XlsxFile implements CsvCells {
       return null;
     }
     progress.reached(row.number());
-    Place place = reading.at(row.number());
+    Place place = new Place(reading.file(), row.number());
     for (SheetRows.Cell cell : row.cells()) {
       if (header.reads(cell.column()) && cell.kind() != SheetRows.Kind.TEXT) {
         checkTyped(cell, place);
       }
     }
-
     rows.noteIfHidden(row);
     return new CsvRows.Row(
         place,

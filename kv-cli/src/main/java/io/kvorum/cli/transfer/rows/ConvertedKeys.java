@@ -39,6 +39,8 @@ final class ConvertedKeys implements Closeable {
   private static final Pattern DATE =
       Pattern.compile("0?(\\d{1,4})([-./])0?(\\d\\d?)\\2(?:19|20)??0?(\\d\\d?)([T ].+)?");
 
+  private static final Pattern TOTAL = Pattern.compile("(?i)((grand )?totals?|sum|summe|gesamt):?");
+
   /** Stands for the stored key in a message. */
   private static final String STORED = "\0";
 
@@ -57,9 +59,12 @@ final class ConvertedKeys implements Closeable {
   }
 
   /** Takes each valid row that is new. */
-  void add(InputRow row) throws IOException {
+  void add(InputRow row, boolean isTableEmpty) {
     InputRow.Cell cell = row.cells.get(key);
-    if (cell == null || cell.confirmation() == null || !key.isRetypable()) {
+    if (cell != null && row.base == null && TOTAL.matcher(cell.text()).matches() && row.isTyped()) {
+      row.refuse(key, cell.text(), "may begin a line of sums; delete it, or import it as JSON");
+    }
+    if (isTableEmpty || cell == null || cell.confirmation() == null || !key.isRetypable()) {
       return;
     }
     String text = String.valueOf(key.get(row.fields));
@@ -75,7 +80,7 @@ final class ConvertedKeys implements Closeable {
   }
 
   /** Follows the last row. */
-  void finish(Predicate<byte[]> isInFile, Consumer<String> errors) throws IOException {
+  void finish(Predicate<byte[]> isInFile, Consumer<String> errors) {
     if (!hasSuspects) {
       return;
     }

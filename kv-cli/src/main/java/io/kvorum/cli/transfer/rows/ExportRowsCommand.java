@@ -19,7 +19,6 @@ import io.kvorum.records.internal.tools.Rows;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -68,8 +67,6 @@ public final class ExportRowsCommand implements Callable<Integer> {
     POSTGRES
   }
 
-  private record Result(long rows, List<String> warnings) {}
-
   @Override
   public Integer call() {
     if (to != null && (format == null ? !FileFormat.admitsCsv(file) : format != FileFormat.CSV)) {
@@ -98,18 +95,16 @@ public final class ExportRowsCommand implements Callable<Integer> {
         });
   }
 
-  private void summarize(Result result) {
+  private void summarize(long rows) {
     Terminal terminal = common.terminal();
-    result.warnings().forEach(warning -> terminal.say(Shown.sentence(warning)));
-
     if (common.json) {
-      terminal.print(new JsonObject().with("rows", result.rows()).toString());
+      terminal.print(new JsonObject().with("rows", rows).toString());
     } else {
-      terminal.say("exported " + Shown.count(result.rows(), "row"));
+      terminal.say("exported " + Shown.count(rows, "row"));
     }
   }
 
-  private Result write(Rows table, MvccCursor cursor, FileFormat layout, OutputStream out)
+  private long write(Rows table, MvccCursor cursor, FileFormat layout, OutputStream out)
       throws IOException {
     Expiries times = expiries.areWritten() ? Expiries.WRITTEN : Expiries.DROPPED;
     RowExport export =
@@ -121,7 +116,9 @@ public final class ExportRowsCommand implements Callable<Integer> {
             ? RowOutput.of(layout, table.description(), export.extraColumns(), out)
             : new PostgresOutput(table.description(), export.extraColumns(), out);
     try (Progress progress = new Progress("exporting", "rows", -1)) {
-      return new Result(export.write(cursor, output, progress), output.finish());
+      long rows = export.write(cursor, output, progress);
+      output.finish().forEach(warning -> common.terminal().say(Shown.sentence(warning)));
+      return rows;
     }
   }
 }

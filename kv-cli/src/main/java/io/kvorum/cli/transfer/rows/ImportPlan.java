@@ -3,13 +3,14 @@ package io.kvorum.cli.transfer.rows;
 
 import io.kvorum.cli.transfer.entries.HashFile;
 import io.kvorum.cli.transfer.format.Place;
+import io.kvorum.cli.transfer.rows.RowDrafts.Fate;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ImportPlan implements Closeable {
 
   private static final int CHECKED_ROWS = 500;
-  private static final int CHECKED_CHARS = 1 << 20;
+  private static final int CHECKED_BYTES = 2 << 20;
 
   private final Rows table;
   private final String file;
@@ -58,11 +59,8 @@ final class ImportPlan implements Closeable {
   private List<int[]> groups = List.of();
 
   private final List<InputRow> unchecked = new ArrayList<>();
-  private long uncheckedChars;
-  private long added;
-  private long changed;
-  private long unchanged;
-  private long leftOut;
+  private long uncheckedBytes;
+  private final Map<Fate, Long> counts = new EnumMap<>(Fate.class);
 
   /**
    * @param errors takes each error, with its line; a plan with errors must not be written
@@ -84,26 +82,20 @@ final class ImportPlan implements Closeable {
 
   void add(InputRow row) {
     unchecked.add(row);
-    for (Object value : row.fields.values()) {
-      uncheckedChars += String.valueOf(value).length();
-    }
-    if (unchecked.size() == CHECKED_ROWS || uncheckedChars > CHECKED_CHARS) {
-      try {
-        check();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    uncheckedBytes += Json.heapOf(row.fields);
+    if (unchecked.size() == CHECKED_ROWS || uncheckedBytes > CHECKED_BYTES) {
+      check();
     }
   }
 
-  private void check() throws IOException {
+  private void check() {
     drafts.check(unchecked, this::planAll);
     unchecked.forEach(row -> row.errors().forEach(errors));
     unchecked.clear();
-    uncheckedChars = 0;
+    uncheckedBytes = 0;
   }
 
-  private void planAll(List<RowDrafts.Draft> valid) throws IOException {
+  private void planAll(List<RowDrafts.Draft> valid) {
     List<List<Rows.UniqueValue>> wanted = new ArrayList<>();
     for (RowDrafts.Draft draft : valid) {
       List<Rows.UniqueValue> values = claim(draft);
@@ -140,7 +132,7 @@ final class ImportPlan implements Closeable {
               + " of line "
               + twin);
       return List.of();
-    } else if (draft.fate() == RowDrafts.Fate.LEFT_OUT && draft.stored() == null) {
+    } else if (draft.fate() == Fate.LEFT_OUT && draft.stored() == null) {
       return List.of();
     }
     List<Rows.UniqueValue> own = new ArrayList<>(draft.row().uniqueValues());
@@ -172,17 +164,10 @@ final class ImportPlan implements Closeable {
         + " has the same value";
   }
 
-  private void plan(RowDrafts.Draft draft, Map<String, List<String>> others) throws IOException {
-    if (draft.fate() == RowDrafts.Fate.LEFT_OUT) {
-      leftOut++;
+  private void plan(RowDrafts.Draft draft, Map<String, List<String>> others) {
+    counts.merge(draft.fate(), 1L, Long::sum);
+    if (draft.fate() == Fate.LEFT_OUT || draft.fate() == Fate.UNCHANGED) {
       return;
-    } else if (draft.fate() == RowDrafts.Fate.UNCHANGED) {
-      unchanged++;
-      return;
-    } else if (draft.stored() == null) {
-      added++;
-    } else {
-      changed++;
     }
     changes.accept(draft);
     InputRow input = draft.input();
@@ -198,24 +183,23 @@ final class ImportPlan implements Closeable {
     } else {
       blockedKeys.putIfAbsent(draft.row().key(), blockedOffsets.size());
       blockedOffsets.add(blocked.add(change));
-      holders.add(new RowSpool.Change(change.line(), change.bytes(), new LinkedHashMap<>(others)));
+      holders.add(change.withFields(others));
       blockedOperations.add(RowLoading.operationsOf(draft));
     }
   }
 
   /** Follows the last row, and orders the blocked rows. */
-  void finish() throws IOException {
+  void finish() {
     check();
     drafts.finish(file, key -> keys.get(key) != HashFile.ABSENT, errors);
-    int[][] givers = new int[blockedOffsets.size()][];
-    int[] bytes = new int[givers.length];
-    long offset = 0;
-    for (int i = 0; i < givers.length; i++, offset = holders.next(offset)) {
-      RowSpool.Change row = holders.get(offset);
-      givers[i] = blockedGivers(row);
-      bytes[i] = row.bytes();
-    }
-    groups = WriteOrder.groups(givers);
+    List<int[]> givers = new ArrayList<>();
+    int[] bytes = new int[blockedOffsets.size()];
+    holders.forEach(
+        row -> {
+          bytes[givers.size()] = row.bytes();
+          givers.add(blockedGivers(row));
+        });
+    groups = WriteOrder.groups(givers.toArray(int[][]::new));
     for (int[] group : groups) {
       if (group.length > 1
           && !RowLoading.fitsTransaction(
@@ -250,7 +234,7 @@ final class ImportPlan implements Closeable {
   }
 
   /** Hands over the changes in their order. The rows of one list need one transaction. */
-  void forEach(Consumer<List<RowSpool.Change>> writer) throws IOException {
+  void forEach(Consumer<List<RowSpool.Change>> writer) {
     free.forEach(row -> writer.accept(List.of(row)));
     for (int[] group : groups) {
       List<RowSpool.Change> rows = new ArrayList<>();
@@ -261,20 +245,8 @@ final class ImportPlan implements Closeable {
     }
   }
 
-  long added() {
-    return added;
-  }
-
-  long changed() {
-    return changed;
-  }
-
-  long leftOut() {
-    return leftOut;
-  }
-
-  long unchanged() {
-    return unchanged;
+  long count(Fate fate) {
+    return counts.getOrDefault(fate, 0L);
   }
 
   @Override

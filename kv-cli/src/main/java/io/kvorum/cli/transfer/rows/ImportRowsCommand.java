@@ -18,10 +18,10 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Notices;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
+import io.kvorum.cli.transfer.rows.RowDrafts.Fate;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -67,7 +67,6 @@ public final class ImportRowsCommand implements Callable<Integer> {
   public Integer call() {
     errors = 0;
     newRows = 0;
-
     return common.run(this::load);
   }
 
@@ -98,13 +97,11 @@ public final class ImportRowsCommand implements Callable<Integer> {
                   + Shown.count(drafts.newWithoutExpiry(), "new row")
                   + " will never expire");
         }
-        if (errors == 0 && !isDryRun && plan.added() + plan.changed() > 0) {
+        if (errors == 0 && !isDryRun && plan.count(Fate.ADDED) + plan.count(Fate.CHANGED) > 0) {
           write(to, table, source.name(), plan);
         }
         summarize(plan);
       }
-    } catch (UncheckedIOException e) {
-      throw Source.noTemporaryFile(requireNonNull(e.getCause()));
     } catch (IOException e) {
       throw Source.noTemporaryFile(e);
     }
@@ -142,8 +139,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
     common.terminal().say(Shown.sentence(sentence));
   }
 
-  private void write(RunningMember to, Rows table, String source, ImportPlan plan)
-      throws IOException {
+  private void write(RunningMember to, Rows table, String source, ImportPlan plan) {
     KeyRange keys = table.description().keys();
     long before = to.timestamp(keys);
     long after;
@@ -151,7 +147,8 @@ public final class ImportRowsCommand implements Callable<Integer> {
     wayBack.announce();
     CommandEvent event = TableOptions.event("import-rows", table).with("file", source);
     try (AuditedRun audit = new AuditedRun(to, event, before);
-        Progress progress = new Progress("importing", "rows", plan.added() + plan.changed())) {
+        Progress progress =
+            new Progress("importing", "rows", plan.count(Fate.ADDED) + plan.count(Fate.CHANGED))) {
       RowLoading loading = new RowLoading(to, table, source, progress);
       try {
         plan.forEach(loading::add);
@@ -171,15 +168,16 @@ public final class ImportRowsCommand implements Callable<Integer> {
   }
 
   private void summarize(ImportPlan plan) {
+    long leftOut = plan.count(Fate.LEFT_OUT);
     if (common.json) {
       common
           .terminal()
           .print(
               new JsonObject()
-                  .with("added", plan.added())
-                  .with("changed", plan.changed())
-                  .with("unchanged", plan.unchanged())
-                  .with("left_out", plan.leftOut())
+                  .with("added", plan.count(Fate.ADDED))
+                  .with("changed", plan.count(Fate.CHANGED))
+                  .with("unchanged", plan.count(Fate.UNCHANGED))
+                  .with("left_out", leftOut)
                   .with("errors", errors)
                   .with("written", errors == 0 && !isDryRun)
                   .toString());
@@ -192,13 +190,13 @@ public final class ImportRowsCommand implements Callable<Integer> {
     } else if (!common.json) {
       say(
           (isDryRun ? "dry run, nothing was written: " : "imported: ")
-              + plan.added()
+              + plan.count(Fate.ADDED)
               + " new, "
-              + plan.changed()
+              + plan.count(Fate.CHANGED)
               + " changed and "
-              + plan.unchanged()
+              + plan.count(Fate.UNCHANGED)
               + " unchanged rows"
-              + (plan.leftOut() == 0 ? "" : "; " + plan.leftOut() + " left out"));
+              + (leftOut == 0 ? "" : "; " + leftOut + " left out"));
     }
   }
 }

@@ -44,6 +44,11 @@ final class InputRow {
     this.place = place;
   }
 
+  /** False if each cell is marked as text, as in an export. */
+  boolean isTyped() {
+    return cells.values().stream().anyMatch(cell -> !cell.isQuoted && cell.confirmation != null);
+  }
+
   void refuse(String subject, String message) {
     errors.putIfAbsent(subject, place.describe(message));
   }

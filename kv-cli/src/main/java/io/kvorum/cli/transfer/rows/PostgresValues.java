@@ -11,7 +11,6 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetTime;
 import java.time.Period;
-import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -24,6 +23,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,8 +59,7 @@ final class PostgresValues {
 
   private final int dimensions;
 
-  private boolean losesDigits;
-  private boolean losesZone;
+  private final Set<String> losses = new TreeSet<>();
 
   PostgresValues(Column column) {
     this.column = column;
@@ -82,14 +82,8 @@ final class PostgresValues {
 
   /** What PostgreSQL will change in the values written so far. */
   Optional<String> notice() {
-    if (!losesDigits && !losesZone) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "PostgreSQL will "
-            + (losesDigits ? "round times of field " + column + " to microseconds" : "")
-            + (losesDigits && losesZone ? ", and " : "")
-            + (losesZone ? "keep only the instants of field " + column + ", not their zones" : ""));
+    String notice = "in field " + column + ", PostgreSQL will " + String.join(" and ", losses);
+    return losses.isEmpty() ? Optional.empty() : Optional.of(notice);
   }
 
   private String scalar(Object value) {
@@ -170,8 +164,9 @@ final class PostgresValues {
   }
 
   private String timestamp(ZonedDateTime time) {
-    ZoneId zone = time.getZone().normalized();
-    losesZone |= !zone.equals(ZoneOffset.UTC);
+    if (!time.getZone().normalized().equals(ZoneOffset.UTC)) {
+      losses.add("drop the zones");
+    }
     return timestamp(time.toInstant(), fits(time.getOffset()) ? time.getOffset() : ZoneOffset.UTC);
   }
 
@@ -215,7 +210,9 @@ final class PostgresValues {
   }
 
   private void noteFraction(int nanos) {
-    losesDigits |= nanos % 1000 != 0;
+    if (nanos % 1000 != 0) {
+      losses.add("round times to microseconds");
+    }
   }
 
   private static void checkRange(Instant instant) {

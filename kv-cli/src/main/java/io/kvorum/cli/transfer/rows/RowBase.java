@@ -40,10 +40,10 @@ record RowBase(int table, int key, int expiry, long fields) {
     return new RowBase(crc(table.id()), crc(row.key()), crc(expireAt), digest(row));
   }
 
-  static RowBase parse(String cell) {
+  /** Null if no export has written the cell. */
+  static @Nullable RowBase parse(String cell) {
     if (!CELL.matcher(cell).matches()) {
-      throw new IllegalArgumentException(
-          "no export has written; restore the cell, or leave it empty in a new row");
+      return null;
     }
     ByteBuffer bytes = ByteBuffer.wrap(HEX.parseHex(cell.substring(1)));
     return new RowBase(bytes.getInt(), bytes.getInt(), bytes.getInt(), bytes.getLong());

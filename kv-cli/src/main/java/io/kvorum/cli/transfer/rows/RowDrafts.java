@@ -44,7 +44,8 @@ final class RowDrafts implements Closeable {
 
   /** What becomes of a row. */
   enum Fate {
-    WRITTEN,
+    ADDED,
+    CHANGED,
     UNCHANGED,
     /** It has expired, or only the stored row has changed since the export. */
     LEFT_OUT
@@ -97,24 +98,16 @@ final class RowDrafts implements Closeable {
     return newWithoutExpiry;
   }
 
-  /**
-   * Whether the table was empty when the check began. Nothing is looked up then; the writes check
-   * each row again in any case.
-   */
+  /** Whether the table was empty at first. Nothing is looked up then; the writes check again. */
   boolean isFirstLoad() {
     return isFirstLoad;
-  }
-
-  /** Takes valid rows. */
-  interface Pages {
-    void accept(List<Draft> valid) throws IOException;
   }
 
   /**
    * Passes the valid rows on, and notes the errors of the others in them. A short line may change a
    * long row, so the stored rows decide how long a page is.
    */
-  void check(List<InputRow> rows, Pages pages) throws IOException {
+  void check(List<InputRow> rows, Consumer<List<Draft>> pages) {
     Map<InputRow, byte[]> keys = new LinkedHashMap<>();
     for (InputRow row : rows) {
       try {
@@ -152,7 +145,7 @@ final class RowDrafts implements Closeable {
   }
 
   private Optional<Draft> check(
-      InputRow input, byte[] key, Rows.@Nullable Row stored, long storedExpiry) throws IOException {
+      InputRow input, byte[] key, Rows.@Nullable Row stored, long storedExpiry) {
     Map<String, Object> old = stored == null ? Map.of() : stored.fields();
     for (Column blank : input.blankRecords) {
       if (blank.get(input.fields) instanceof Map<?, ?> given && isBlank(given, blank.get(old))) {
@@ -206,8 +199,8 @@ final class RowDrafts implements Closeable {
       checkNew(input, row);
     }
     long expected = base == null || options.overwrites ? 0 : RowBase.digest(stored);
-    return Optional.of(
-        new Draft(input, row, stored, isChange ? Fate.WRITTEN : Fate.UNCHANGED, expected));
+    Fate fate = stored == null ? Fate.ADDED : isChange ? Fate.CHANGED : Fate.UNCHANGED;
+    return Optional.of(new Draft(input, row, stored, fate, expected));
   }
 
   /* Null in a load of an empty or another table, and for a copy of a row under a new key. */
@@ -222,7 +215,7 @@ final class RowDrafts implements Closeable {
         : base;
   }
 
-  private void checkNew(InputRow input, Rows.Row row) throws IOException {
+  private void checkNew(InputRow input, Rows.Row row) {
     RowBase base = input.base;
     if (base != null && !options.ignoresBase && !base.hasFields(row)) {
       boolean isCopy = !base.hasKey(row.key());
@@ -230,8 +223,8 @@ final class RowDrafts implements Closeable {
       ConvertedCells.checkWithoutOriginal(
           input, column -> isCopy == column.path().get(0).name().equals(keyField));
     }
-    if (!isFirstLoad && input.errors().isEmpty()) {
-      convertedKeys.add(input);
+    if (input.errors().isEmpty()) {
+      convertedKeys.add(input, isFirstLoad);
     }
     newWithoutExpiry += input.expireAt == null ? 1 : 0;
   }
@@ -244,7 +237,7 @@ final class RowDrafts implements Closeable {
   }
 
   /** Follows the last row, and reports the errors that only the whole file shows. */
-  void finish(String file, Predicate<byte[]> isInFile, Consumer<String> errors) throws IOException {
+  void finish(String file, Predicate<byte[]> isInFile, Consumer<String> errors) {
     convertedKeys.finish(isInFile, errors);
     if (outdated > 0 && !hasEdits) { // a restore, or the rest of an interrupted load
       errors.accept(

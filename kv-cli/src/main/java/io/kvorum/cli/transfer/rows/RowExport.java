@@ -11,12 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * Writes the rows of one table, as its read options see them.
- *
- * @param expiries what becomes of the times at which rows expire
- * @param withBase whether each row gets its {@link RowBase}
- */
+/** Writes the rows of one table, with the columns of expiries and bases that the user wants. */
 record RowExport(Rows table, Expiries expiries, boolean withBase) {
 
   enum Expiries {

@@ -38,7 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -68,9 +68,9 @@ final class RowReader implements Source.Content {
   private final Notices notices;
   private final @Nullable Origin database;
   private final int maxRowChars;
-  private final Convention<NumberText.Mark> marks;
-  private final Convention<TimeText.Order> orders;
   private final Consumer<InputRow> visitor;
+  private Convention<NumberText.Mark> marks;
+  private Convention<TimeText.Order> orders;
   private boolean isSurveyed;
 
   // Of the header, or of the last JSON object.
@@ -87,20 +87,6 @@ final class RowReader implements Source.Content {
       int maxValueBytes,
       Notices notices,
       Consumer<InputRow> visitor) {
-    this(table, source, options, maxValueBytes, notices, visitor, null);
-  }
-
-  /**
-   * @param surveyed the reader whose conventions this one finds out
-   */
-  private RowReader(
-      Description table,
-      Source source,
-      RowOptions options,
-      int maxValueBytes,
-      Notices notices,
-      Consumer<InputRow> visitor,
-      @Nullable RowReader surveyed) {
     this.table = table;
     this.key = new KeyColumns(table);
     this.source = source;
@@ -113,26 +99,26 @@ final class RowReader implements Source.Content {
     // A database writes bytes in hex, and escapes.
     maxRowChars =
         Math.max(MIN_ROW_CHARS, (database == null ? 1 : 2) * maxValueBytes + SPELLING_CHARS);
-    marks = surveyed == null ? new Convention<>(options.decimal, this::survey) : surveyed.marks;
-    orders = surveyed == null ? new Convention<>(options.dateOrder, this::survey) : surveyed.orders;
+    marks = new Convention<>(options.decimal, this::survey);
+    orders = new Convention<>(options.dateOrder, this::survey);
   }
 
   /* A later row may settle a number or a date, so the file is read ahead once. */
   private void survey() {
     if (!isSurveyed) {
       isSurveyed = true;
-      source.read(
-          "reading ahead",
-          new RowReader(table, source, options, maxValueBytes, new Notices(), row -> {}, this));
+      RowReader ahead =
+          new RowReader(table, source, options, maxValueBytes, new Notices(), row -> {});
+      ahead.marks = marks;
+      ahead.orders = orders;
+      source.read("reading ahead", ahead);
     }
   }
 
   @Override
   public void readCsv(Source source, BufferedReader text) throws IOException {
-    Predicate<List<String>> isHeader =
-        headerTest(test -> CsvHeader.locate(source.text(), file, new Notices(), test).isPresent());
     CsvHeader.Line header =
-        CsvHeader.locate(text, file, notices, isHeader).orElseThrow(this::noHeader);
+        CsvHeader.locate(text, file, notices, this::isHeader).orElseThrow(this::noHeader);
     useHeader(header.place(), header.names());
     CsvRows.Limit limit = new CsvRows.Limit(maxRowChars, Reading.limit(maxValueBytes));
     CsvCells cells = CsvCells.of(source, header, baseAt >= 0, text, limit, notices);
@@ -218,7 +204,8 @@ final class RowReader implements Source.Content {
 
   private void readCells(InputRow row, CsvRows.Row line, CsvCells cells, CsvValues values)
       throws IOException {
-    for (int i = 0; i < line.cells().size(); i++) {
+    String[] texts = new String[names.size()];
+    for (int i = 0; i < Math.min(texts.length, line.cells().size()); i++) {
       Column column = columns.get(i);
       CsvRows.Cell cell = line.cells().get(i);
       try {
@@ -229,11 +216,15 @@ final class RowReader implements Source.Content {
           String text = cells.text(row.place, isText, cell);
           set(row, column, text, () -> values.read(column, cell, text));
         } else if (i == baseAt || i == expiryAt) {
-          setExtra(row, i, cells.text(row.place, false, cell));
+          texts[i] = cells.text(row.place, false, cell);
         }
       } catch (IllegalArgumentException e) {
         row.refuse(column == null ? names.get(i) : column, cell.text(), e.getMessage());
       }
+    }
+    setExtras(row, i -> texts[i]);
+    if (expiryAt >= line.cells().size()) { // a typed line may end after its fields
+      row.expireAt = null;
     }
     end(row);
   }
@@ -245,17 +236,15 @@ final class RowReader implements Source.Content {
         && text.chars().skip(start).allMatch(HexFormat::isHexDigit);
   }
 
-  /* Takes the cell of a column that is no field. */
-  private void setExtra(InputRow row, int column, @Nullable Object value) {
-    String text = Objects.toString(value, "").strip();
-    if (column == expiryAt) {
-      row.expireAt = row.place.expiry(text);
-    } else if (column == baseAt && !text.isEmpty()) {
-      try {
-        row.base = RowBase.parse(text);
-      } catch (IllegalArgumentException e) {
-        row.refuse(RowBase.COLUMN, text, e.getMessage());
-      }
+  /* Takes the cells of the columns that are no fields. */
+  private void setExtras(InputRow row, IntFunction<@Nullable Object> cells) {
+    if (expiryAt >= 0) {
+      row.expireAt = row.place.expiry(Objects.toString(cells.apply(expiryAt), ""));
+    }
+    String base = baseAt < 0 ? "" : Objects.toString(cells.apply(baseAt), "").strip();
+    row.base = RowBase.parse(base);
+    if (row.base == null && !base.isEmpty()) {
+      row.refuse(RowBase.COLUMN, base, "no export has written; restore it, or leave it empty");
     }
   }
 
@@ -275,12 +264,11 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readWorkbook(XlsxArchive archive, Progress progress) throws IOException {
-
     String wanted = "the column " + table.keyField();
     if (!SheetBody.find(
         archive,
         notices,
-        headerTest(test -> SheetBody.find(archive, new Notices(), test, wanted, body -> {})),
+        this::isHeader,
         wanted,
         body -> readSheet(body, archive.epoch(), progress))) {
       throw noHeader();
@@ -301,9 +289,7 @@ final class RowReader implements Source.Content {
       }
       body.noteIfHidden(line);
       columns.values().forEach(column -> column.set(row.fields, null));
-      IntStream.of(baseAt, expiryAt)
-          .filter(i -> i >= 0)
-          .forEach(i -> setExtra(row, i, texts.get(i)));
+      setExtras(row, texts::get);
       for (SheetRows.Cell cell : line.cells()) {
         Column column = columns.get(cell.column());
         if (column != null) {
@@ -327,14 +313,13 @@ final class RowReader implements Source.Content {
         parser -> {
           parser.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
           CellValues values = values(true);
-          JsonValues ofLines = jsonValues(values, true);
-          JsonValues ofArray = jsonValues(values, source.from() != null);
-
           for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
             Place place = JsonLines.place(file, parser);
             if (token == JsonToken.START_OBJECT) {
               Map<String, Object> object = Json.object(Json.read(parser));
-              readObject(place, object, parser.getParsingContext().inArray() ? ofArray : ofLines);
+              // An export writes lines, and SQLite an array.
+              boolean mayHaveHex = source.from() == null && parser.getParsingContext().inArray();
+              readObject(place, object, values, mayHaveHex);
             } else if (token.isScalarValue()) {
               throw place.refused("a row must be a JSON object with the field " + table.keyField());
             }
@@ -355,42 +340,32 @@ final class RowReader implements Source.Content {
       depth += token == JsonToken.START_OBJECT ? 1 : token == JsonToken.END_OBJECT ? -1 : 0;
       boolean isQuoted = token == JsonToken.VALUE_STRING || token == JsonToken.FIELD_NAME;
       characters += parser.getTextLength() + (isQuoted ? 3 : token.isStructEnd() ? 0 : 1);
-
       checkLength(place, characters);
     }
   }
 
-  /** Spells a value of JSON as its field expects it. */
-  private interface JsonValues {
-    @Nullable Object read(Place place, Column column, @Nullable Object value);
-  }
-
-  /* An export writes lines, and SQLite an array. */
-  private JsonValues jsonValues(CellValues values, boolean hasBase64) {
-    if (database != null) {
-      return values(database)::read;
-    }
-    return (place, column, value) -> {
-      if (!hasBase64 && column.isBytes() && value instanceof String text && isHex(text)) {
-        throw CsvCells.twoReadings(HEX_OR_BASE64);
-      }
-      return values.ofJson(column, value);
-    };
-  }
-
-  private void readObject(Place place, Map<String, Object> object, JsonValues values) {
+  private void readObject(
+      Place place, Map<String, Object> object, CellValues values, boolean mayHaveHex) {
     List<String> given = List.copyOf(object.keySet());
     if (!given.equals(names)) {
       useNames(place, given);
     }
     InputRow row = new InputRow(place);
-    IntStream.of(baseAt, expiryAt)
-        .filter(i -> i >= 0)
-        .forEach(i -> setExtra(row, i, object.get(given.get(i))));
+    setExtras(row, i -> object.get(given.get(i)));
     columns.forEach(
         (index, column) -> {
           Object value = object.get(given.get(index));
-          set(row, column, String.valueOf(value), () -> values.read(place, column, value));
+          if (mayHaveHex && column.isBytes() && value instanceof String text && isHex(text)) {
+            row.refuse(column, text, CsvCells.twoReadings(HEX_OR_BASE64).getMessage());
+          }
+          set(
+              row,
+              column,
+              String.valueOf(value),
+              () ->
+                  database == null
+                      ? values.ofJson(column, value)
+                      : values(database).read(place, column, value));
         });
     end(row);
   }
@@ -406,43 +381,13 @@ final class RowReader implements Source.Content {
         new TimeText(orders, options.zone));
   }
 
-  /** Tells whether the file has a line that passes a test. */
-  private interface Search {
-    boolean finds(Predicate<List<String>> test) throws IOException;
-  }
-
-  /* Labels above the header, or on another sheet, may look like the short names of a key. */
-  private Predicate<List<String>> headerTest(Search search) throws IOException {
-    return !key.isComposite() || hasFullNames(search)
-        ? this::namesKey
-        : cells -> namesKey(cells) || (isWide(cells) && !key.byShortName(cells, false).isEmpty());
-  }
-
   /* A title may be the name of the key, so one column alone is no header of a wider table. */
-  private boolean namesKey(List<String> cells) {
-    return isWide(cells) && columnsOf(cells).anyMatch(key::contains);
-  }
-
-  private boolean isWide(List<String> cells) {
-    return cells.stream().filter(cell -> !cell.isBlank()).count()
-        >= Math.min(2, table.fields().size());
-  }
-
-  /*
-   * The values of a database's row may be names of fields, too. So in its file, a line that names
-   * only the whole key counts as a header only if the file has keys in JSON.
-   */
-  private boolean hasFullNames(Search search) throws IOException {
-    Predicate<List<String>> names =
-        cells -> namesKey(cells) && columnsOf(cells).distinct().count() > 1;
-    return search.finds(names)
-        && (database == null
-            || search.finds(names.and(cells -> columnsOf(cells).anyMatch(c -> c.path().size() > 1)))
-            || search.finds(cells -> cells.stream().anyMatch(cell -> cell.startsWith("{"))));
-  }
-
-  private Stream<Column> columnsOf(List<String> cells) {
-    return cells.stream().flatMap(cell -> Stream.ofNullable(Column.named(cell, table)));
+  private boolean isHeader(List<String> cells) {
+    long filled = cells.stream().filter(cell -> !cell.isBlank()).count();
+    Stream<Column> named =
+        cells.stream().flatMap(cell -> Stream.ofNullable(Column.named(cell, table)));
+    return filled >= Math.min(2, table.fields().size())
+        && (named.anyMatch(key::contains) || !key.byShortName(cells, false).isEmpty());
   }
 
   private InvalidInputException noHeader() {

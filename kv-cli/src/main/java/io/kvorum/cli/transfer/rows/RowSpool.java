@@ -4,20 +4,18 @@ package io.kvorum.cli.transfer.rows;
 import io.kvorum.cli.transfer.format.SharedStrings;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.records.internal.Json;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
-import java.io.Closeable;
-import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /** Checked rows in a temporary file, so that exactly these are written. One thread. */
-final class RowSpool implements Closeable {
+final class RowSpool implements AutoCloseable {
 
   /**
    * A row that is new or different.
@@ -29,8 +27,8 @@ final class RowSpool implements Closeable {
   record Change(long line, int bytes, long expireAt, long expected, Map<String, Object> fields) {
     static final long KEPT = -1;
 
-    Change(long line, int bytes, Map<String, Object> fields) {
-      this(line, bytes, KEPT, 0, fields);
+    Change withFields(Map<String, ?> others) {
+      return new Change(line, bytes, expireAt, expected, new LinkedHashMap<>(others));
     }
   }
 
@@ -44,56 +42,49 @@ final class RowSpool implements Closeable {
   RowSpool() throws IOException {}
 
   /** Returns the row's offset. */
-  long add(Change change) throws IOException {
+  long add(Change change) {
     byte[] json = Json.bytes(change.fields());
-    out.writeInt(json.length);
-    out.writeLong(change.line());
-    out.writeInt(change.bytes());
-    out.writeLong(change.expireAt());
-    out.writeLong(change.expected());
-    out.write(json);
-    long offset = end;
+    try {
+      out.writeInt(json.length);
+      out.writeLong(change.line());
+      out.writeInt(change.bytes());
+      out.writeLong(change.expireAt());
+      out.writeLong(change.expected());
+      out.write(json);
+    } catch (IOException e) {
+      throw Source.noTemporaryFile(e);
+    }
     end += HEAD_BYTES + json.length;
-    return offset;
+    return end - HEAD_BYTES - json.length;
   }
 
-  Change get(long offset) throws IOException {
-    ByteBuffer head = head(offset);
-    byte[] json = SharedStrings.read(file, offset + HEAD_BYTES, head.getInt()).array();
-    return new Change(
-        head.getLong(), head.getInt(), head.getLong(), head.getLong(), Json.parse(json));
+  Change get(long offset) {
+    ByteBuffer head = read(offset, HEAD_BYTES);
+    return parse(offset, head.getInt(), head);
   }
 
-  /** Reads all rows in their order, with few calls of the system. No row is added afterwards. */
-  void forEach(Consumer<Change> reader) throws IOException {
-    out.flush();
-    DataInputStream in =
-        new DataInputStream(
-            new BufferedInputStream(Channels.newInputStream(file.position(0)), 1 << 16));
+  /** Reads all rows in their order. */
+  void forEach(Consumer<Change> reader) {
     for (long offset = 0; offset < end; ) {
-      byte[] json = new byte[in.readInt()];
-      long line = in.readLong();
-      int bytes = in.readInt();
-      long expireAt = in.readLong();
-      long expected = in.readLong();
-      in.readFully(json);
-      reader.accept(new Change(line, bytes, expireAt, expected, Json.parse(json)));
-      offset += HEAD_BYTES + json.length;
+      ByteBuffer head = read(offset, HEAD_BYTES);
+      int length = head.getInt();
+      reader.accept(parse(offset, length, head));
+      offset += HEAD_BYTES + length;
     }
   }
 
-  /** The offset of the following row, or {@link #end}. The first row is at 0. */
-  long next(long offset) throws IOException {
-    return offset + HEAD_BYTES + head(offset).getInt();
+  private Change parse(long offset, int length, ByteBuffer head) {
+    Map<String, Object> fields = Json.parse(read(offset + HEAD_BYTES, length).array());
+    return new Change(head.getLong(), head.getInt(), head.getLong(), head.getLong(), fields);
   }
 
-  long end() {
-    return end;
-  }
-
-  private ByteBuffer head(long offset) throws IOException {
-    out.flush();
-    return SharedStrings.read(file, offset, HEAD_BYTES);
+  private ByteBuffer read(long offset, int length) {
+    try {
+      out.flush();
+      return SharedStrings.read(file, offset, length);
+    } catch (IOException e) {
+      throw Source.noTemporaryFile(e);
+    }
   }
 
   @Override

@@ -16,23 +16,20 @@ public final class TextsByKey implements Closeable {
 
   public TextsByKey() throws IOException {}
 
-  public Optional<String> get(byte[] key) throws IOException {
-    return text(offsets.get(key));
-  }
-
-  /** Returns the text that the key had before. */
-  public Optional<String> putIfAbsent(byte[] key, String text) throws IOException {
-    long earlier = offsets.putIfAbsent(key, texts.end());
-    if (earlier == HashFile.ABSENT) {
-      texts.add(new RowSpool.Change(0, 0, Map.of("", text)));
-    }
-    return text(earlier);
-  }
-
-  private Optional<String> text(long offset) throws IOException {
+  public Optional<String> get(byte[] key) {
+    long offset = offsets.get(key);
     return offset == HashFile.ABSENT
         ? Optional.empty()
         : Optional.of(Json.string(texts.get(offset).fields().get("")));
+  }
+
+  /** Returns the text that the key had before. */
+  public Optional<String> putIfAbsent(byte[] key, String text) {
+    Optional<String> earlier = get(key);
+    if (earlier.isEmpty()) {
+      offsets.putIfAbsent(key, texts.add(new RowSpool.Change(0, 0, 0, 0, Map.of("", text))));
+    }
+    return earlier;
   }
 
   @Override

@@ -63,9 +63,6 @@ final class TimeText {
   private final Convention<Order> order;
   private final @Nullable ZoneId zone;
 
-  /**
-   * @param zone null if the user has not named one
-   */
   TimeText(Convention<Order> order, @Nullable ZoneId zone) {
     this.order = order;
     this.zone = zone;

@@ -15,7 +15,6 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,15 +132,11 @@ class FileProperties {
     for (int i = 0; i < 8; i++) {
       entries.put(bytes(random), random.nextInt(5) == 0 ? new byte[0] : bytes(random));
     }
-    StringWriter file = new StringWriter();
-    ByteArrayOutputStream workbook = new ByteArrayOutputStream();
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
     EntryOutput out =
-        switch (format) {
-          case JSON -> new JsonLines.Output(file, form, form);
-          case CSV -> new CsvFile.Output(file, ',', form, form, expiries);
-          case TSV -> new CsvFile.Output(file, '\t', form, form, expiries);
-          case XLSX -> new XlsxOutput(workbook, form, form, expiries);
-        };
+        format == FileFormat.JSON
+            ? new JsonLines.Output(Target.text(file), form, form)
+            : new EntryCells(format, file, form, form, expiries);
     List<Mutation.Put> expected = new ArrayList<>();
     for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
       long millis = expiries && random.nextBoolean() ? 1 + (random.nextLong() >>> 18) : 0;
@@ -151,8 +146,8 @@ class FileProperties {
       expected.add(new Mutation.Put(entry.getKey(), entry.getValue(), LogTime.ofMillis(millis)));
     }
     out.finish();
-    assertThat(format == FileFormat.XLSX ? read(workbook) : read(file.toString(), format))
-        .as(file.toString())
+    assertThat(format == FileFormat.XLSX ? read(file) : read(file.toString(UTF_8), format))
+        .as(file.toString(UTF_8))
         .isEqualTo(expected);
   }
 

@@ -10,7 +10,6 @@ import io.kvorum.cli.text.ByteForm;
 import io.kvorum.records.internal.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -23,11 +22,11 @@ class PipeOutputProperties {
   @Property(tries = 60)
   void everyWriteButTheLastLeavesTheExportMalformed(@ForAll Random random, @ForAll boolean isCsv)
       throws IOException {
-    StringWriter export = new StringWriter();
+    ByteArrayOutputStream export = new ByteArrayOutputStream();
     EntryOutput entries =
         isCsv
-            ? new CsvFile.Output(export, ',', ByteForm.TEXT, ByteForm.TEXT, true)
-            : new JsonLines.Output(export, ByteForm.TEXT, ByteForm.TEXT);
+            ? new EntryCells(FileFormat.CSV, export, ByteForm.TEXT, ByteForm.TEXT, true)
+            : new JsonLines.Output(Target.text(export), ByteForm.TEXT, ByteForm.TEXT);
     for (int i = 0; i < 2_000; i++) {
       String piece = List.of("\"", "}", "\n", "x", "\"}\n").get(random.nextInt(5));
       String value = piece.repeat(random.nextInt(i == 7 ? 9_000 : 4));
@@ -46,7 +45,7 @@ class PipeOutputProperties {
           }
         };
     PipeOutput out = new PipeOutput(pipe, isCsv);
-    out.write(export.toString().getBytes(UTF_8));
+    out.write(export.toByteArray());
     out.flush();
     assertThat(states).hasSizeGreaterThan(3);
     for (String state : states) {
@@ -59,6 +58,6 @@ class PipeOutputProperties {
       }
     }
     out.finish();
-    assertThat(pipe.toString(UTF_8)).isEqualTo(export.toString());
+    assertThat(pipe.toString(UTF_8)).isEqualTo(export.toString(UTF_8));
   }
 }

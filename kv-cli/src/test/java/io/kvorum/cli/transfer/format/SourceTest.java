@@ -293,7 +293,7 @@ class SourceTest {
                     + (put.expireAt() == 0 ? "" : " until " + end));
           });
     }
-    said = notices.sentences("file");
+    said = notices.sentences("file", "keys and values");
     return entries;
   }
 

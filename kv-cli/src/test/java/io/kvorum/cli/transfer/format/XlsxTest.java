@@ -87,8 +87,9 @@ class XlsxTest {
 
   @Test
   void anExportRefusesWhatNoSheetHoldsAndNamesWhatASpreadsheetChanges() throws IOException {
-    XlsxOutput out =
-        new XlsxOutput(OutputStream.nullOutputStream(), ByteForm.TEXT, ByteForm.TEXT, false, 4);
+    EntryOutput out =
+        new EntryCells(
+            FileFormat.XLSX, OutputStream.nullOutputStream(), ByteForm.TEXT, ByteForm.TEXT, false);
     assertThatThrownBy(() -> out.add(entry("a", "\ud83d\ude00".repeat(16_384)), null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage(
@@ -101,9 +102,19 @@ class XlsxTest {
     out.add(entry("b", "one\r\ntwo"), null);
     out.add(entry("c", "_x0041_x0042_"), null);
     assertThat(out.warnings()).singleElement().asString().startsWith("2 entries, first b, have");
-    assertThatThrownBy(() -> out.add(entry("d", ""), null))
+  }
+
+  @Test
+  @Tag("slow")
+  void anExportEndsAtTheLastRowOfASheet() throws IOException {
+    CellOutput out =
+        CellOutput.of(FileFormat.XLSX, OutputStream.nullOutputStream(), "s", List.of("a"));
+    for (int row = 0; row < 1_048_575; row++) {
+      out.row(List.of(""), () -> "");
+    }
+    assertThatThrownBy(() -> out.row(List.of(""), () -> ""))
         .isInstanceOf(InvalidInputException.class)
-        .hasMessageStartingWith("too many entries to export: a sheet holds 3 entries at most");
+        .hasMessageContaining("a sheet holds only 1048575 rows");
   }
 
   @Test
@@ -203,7 +214,7 @@ class XlsxTest {
 
   @Test
   void anotherKindOfFileIsRefusedByItsKind() throws IOException {
-    refused(HexFormat.of().parseHex("d0cf11e0a1b11ae1"), "is protected by a password or uses the");
+    refused(HexFormat.of().parseHex("d0cf11e0a1b11ae1"), "has a password or the older .xls");
     refused(zip(Map.of("content.xml", "<a/>")), "is an archive, but not an .xlsx workbook");
   }
 
@@ -275,7 +286,7 @@ class XlsxTest {
           (put, place) ->
               entries.add(new String(put.key(), UTF_8) + '=' + new String(put.value(), UTF_8)));
     }
-    said = notices.sentences("f");
+    said = notices.sentences("f", "keys and values");
     return entries;
   }
 
@@ -287,7 +298,7 @@ class XlsxTest {
 
   private static byte[] export(List<String> values) throws IOException {
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    XlsxOutput out = new XlsxOutput(file, ByteForm.TEXT, ByteForm.TEXT, false);
+    EntryOutput out = new EntryCells(FileFormat.XLSX, file, ByteForm.TEXT, ByteForm.TEXT, false);
     for (int i = 0; i < values.size(); i++) {
       out.add(entry(key(i), values.get(i)), null);
     }
