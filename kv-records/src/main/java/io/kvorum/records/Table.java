@@ -592,8 +592,8 @@ public final class Table<K, R extends Record> {
     }
 
     /**
-     * Declares an index on one or more scalar fields. Since 0.8, a field has two more forms, which
-     * combine as in {@code "lower(tags[])"}:
+     * Declares an index on one or more scalar fields. A field has two more forms, which combine as
+     * in {@code "lower(tags[])"}:
      *
      * <ul>
      *   <li>{@code "tags[]"} or {@code "lines[].sku"} gives a row an entry for each different
@@ -601,8 +601,6 @@ public final class Table<K, R extends Record> {
      *   <li>{@code "lower(email)"} ignores the letter case of a string, also in the values for
      *       {@link Table#getBy} and in the bounds of a listing.
      * </ul>
-     *
-     * <p>While a table has such an index, earlier releases of Kvorum cannot open or write it.
      */
     public Builder<K, R> index(String name, String... fields) {
       return addIndex(name, false, fields);

@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A service with a table, a queue, TLS and backups in a bucket, which uses only names of 0.5. Its
- * arguments are {@code id address seeds folder endpoint}.
+ * A service with a table, a queue, TLS and backups in a bucket. It runs on the previous release
+ * too. Its arguments are {@code id address seeds folder endpoint}.
  */
 public final class ShopReplica {
 

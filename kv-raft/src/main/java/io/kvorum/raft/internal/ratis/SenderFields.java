@@ -35,7 +35,7 @@ public final class SenderFields {
     return halves.size() == 2 ? new UUID(halves.get(0), halves.get(1)) : null;
   }
 
-  /** The address of a candidate; none if it runs an older release. */
+  /** The address of a candidate, if it knows its own. */
   public static Stream<String> address(RaftRpcRequestProto header) {
     return header.getUnknownFields().getField(ADDRESS).getLengthDelimitedList().stream()
         .map(ByteString::toStringUtf8);

@@ -473,7 +473,7 @@ public final class QueueStore {
 
   /* Handlers give up at maxAttempts, so only failures may take the number there. */
   private int attempt(JobTicket ticket, JobDetails details) {
-    // A worker of 0.6 records a lost run only in the losses.
+    // Details that 0.6 has stored count a lost run only in the losses.
     int run = Math.max(ticket.failures() + details.interruptions(), details.losses()) + 1;
     return Math.max(ticket.failures() + 1, Math.min(run, settings.maxAttempts() - 1));
   }

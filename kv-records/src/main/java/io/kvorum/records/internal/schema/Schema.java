@@ -138,7 +138,7 @@ public final class Schema {
             && json.containsKey("indexes"));
   }
 
-  /** Whether releases before 0.8 can maintain all indexes. */
+  /** Whether the schema is stored in format 1. */
   public boolean isPlain() {
     return indexes.values().stream()
         .flatMap(index -> index.fields().stream())
@@ -394,7 +394,7 @@ public final class Schema {
     return owner.equals(json.get("undoOwner"));
   }
 
-  /* Release 0.5 would open a "merge" without repairing the indexes, so that word is not used. */
+  /* The word "merge" is only read, from schemas that 0.5 has closed. */
   public byte[] closedBytes(Description.Closure kind, String owner) {
     Map<String, Object> closed = new LinkedHashMap<>();
     closed.put(

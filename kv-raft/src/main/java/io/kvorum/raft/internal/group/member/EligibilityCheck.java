@@ -432,9 +432,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private HandshakeState standing(
       String peer, PeerAnswer.HandshakeResponse known, long askedNanos) {
-    if (known.epochMillis() != PeerAnswer.HandshakeResponse.NO_CLOCK) {
-      clock.heard(peer, known.epochMillis(), askedNanos);
-    }
+    clock.heard(peer, known.epochMillis(), askedNanos);
     return new HandshakeState(
         known.term(),
         known.isAdmitted(),

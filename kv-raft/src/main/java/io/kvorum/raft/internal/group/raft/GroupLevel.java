@@ -317,7 +317,7 @@ public final class GroupLevel implements KnownLevel {
               PeerAnswer.Clock reported = response.answer().orElse(null);
               if (reported == null) {
                 return CompletableFuture.completedFuture(
-                    response.isInvalid()
+                    response.refusal().equals(Optional.of(PeerAnswer.Refused.OTHER_PROTOCOL))
                         ? new Offer(FeatureLevel.FIRST, FeatureLevel.FIRST)
                         : Offer.SILENT);
               }
@@ -328,7 +328,7 @@ public final class GroupLevel implements KnownLevel {
         .exceptionally(e -> Offer.SILENT);
   }
 
-  /* A hold and an older release give the same first answer. */
+  /* A hold and an older release give the same first answer. Below the floor no hold counts. */
   private CompletableFuture<Offer> withRelease(String peer, int allowed) {
     return new MemberLookup(peers, scheduler, ANSWER_MILLIS)
         .ask(peer)
@@ -336,7 +336,8 @@ public final class GroupLevel implements KnownLevel {
             response ->
                 response
                     .answer()
-                    .map(reported -> new Offer(allowed, reported.level()))
+                    .map(PeerAnswer.Members::level)
+                    .map(known -> new Offer(known < floor ? known : allowed, known))
                     .orElse(Offer.SILENT));
   }
 

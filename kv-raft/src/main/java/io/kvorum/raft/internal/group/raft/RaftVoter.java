@@ -16,7 +16,7 @@ public interface RaftVoter {
    * A request for a vote or a pre-vote.
    *
    * @param lastEntry of the candidate's log
-   * @param address of the candidate; null if it runs an older release
+   * @param address of the candidate; null if it does not know its own
    * @param leaderSteppedDown whether the last leader has stepped down for the candidate, which ends
    *     all promises
    */

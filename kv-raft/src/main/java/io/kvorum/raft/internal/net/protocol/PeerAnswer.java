@@ -76,6 +76,10 @@ public sealed interface PeerAnswer {
   /** The request was not carried out, or its outcome is unknown. */
   record Refused(StatusProto status) implements PeerAnswer {
 
+    /** Stands for an answer in another version of the protocol. */
+    public static final Refused OTHER_PROTOCOL =
+        new Refused(Refusal.INVALID, "it speaks another version of the protocol");
+
     /** A refusal with the usual exception of this kind. */
     public Refused(Refusal refusal, String why) {
       this(Status.of(refusal, why));
@@ -143,11 +147,7 @@ public sealed interface PeerAnswer {
       boolean beganWithAsker,
       boolean isAfterRemoval,
       long epochMillis)
-      implements PeerAnswer {
-
-    /** In the place of a clock that the replica has not told. */
-    public static final long NO_CLOCK = Long.MIN_VALUE;
-  }
+      implements PeerAnswer {}
 
   /**
    * The clock and the feature level of the answering replica.

@@ -68,7 +68,7 @@ public final class Response<A extends PeerAnswer> {
     return answer != null;
   }
 
-  /** Whether the peer has refused the request as invalid, as a release does that lacks it. */
+  /** Whether the peer has refused the request as invalid. */
   public boolean isInvalid() {
     return refusal != null && refusal.refusal() == Refusal.INVALID;
   }

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.net.rpc;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -269,7 +268,7 @@ final class PeerLink {
 
   private PeerAnswer decode(ByteString message) {
     if (!Wire.isCurrent(message)) { // the peer could not read the request either
-      return new PeerAnswer.Refused(Refusal.INVALID, "it speaks another version of the protocol");
+      return PeerAnswer.Refused.OTHER_PROTOCOL;
     }
     PeerAnswer answer;
     try {

@@ -40,7 +40,6 @@ import org.junit.jupiter.api.Timeout;
 final class GroupLevelTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final PeerAnswer FIRST_RELEASE = new PeerAnswer.Refused(Refusal.INVALID, "?");
   private static final PeerAnswer THIS_RELEASE = new PeerAnswer.Clock(0, FeatureLevel.NEWEST);
 
   private final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
@@ -116,6 +115,7 @@ final class GroupLevelTest {
   void risesToTheFloorDespiteHoldsAndAbsentMembers() {
     holds("n2", 2, 5);
     others.put("n3", CompletableFuture.failedFuture(new IOException("away")));
+    answers("n4", PeerAnswer.Refused.accessDenied(Refusal.INVALID, "no member"));
     level = of(FeatureLevel.FLOOR, new GroupLevel.Limit.Hold(1));
     assertThat(level.obstacleTo(1)).containsInstanceOf(UnavailableException.class);
     level.start();
@@ -137,8 +137,8 @@ final class GroupLevelTest {
 
   @Test
   void namesTheRunningMembersThatWouldStopAtTheFloor() {
-    holds("n2", 4, 4);
-    answers("n3", FIRST_RELEASE);
+    holds("n2", 3, 4);
+    answers("n3", PeerAnswer.Refused.OTHER_PROTOCOL);
     others.put("n4", CompletableFuture.failedFuture(new IOException("away")));
     level.start();
     assertThat(levelAfterAWhile()).isOne();
