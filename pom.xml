@@ -461,15 +461,6 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
-            <executions>
-              <execution>
-                <!-- Deprecated calls must keep working, so tests call them. -->
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs combine.children="append"><arg>-Xlint:-deprecation</arg></compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
           <plugin>
             <!-- The compiler skips a source whose class is up to date, and would leave it unchecked. -->

@@ -3,6 +3,8 @@ package io.kvorum.testkit.contract;
 
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.kvorum.api.ForwardingKv;
+import io.kvorum.api.Guard;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
@@ -30,6 +32,23 @@ class LocksByTransactionsTest {
 
   private static LocalCluster cluster;
 
+  /** Its leases use transactions, as under a guard. Unlike a guarded store, it deletes prefixes. */
+  private static final class SeemsGuarded extends ForwardingKv {
+    SeemsGuarded(ReplicatedKv kv) {
+      super(kv);
+    }
+
+    @Override
+    protected ReplicatedKv wrap(ReplicatedKv view) {
+      return new SeemsGuarded(view);
+    }
+
+    @Override
+    public List<Guard> guards() {
+      return List.of(any -> {});
+    }
+  }
+
   @BeforeAll
   static void start() {
     cluster = LocalCluster.start(folder, 1);
@@ -43,7 +62,7 @@ class LocksByTransactionsTest {
   @TestFactory
   Stream<DynamicTest> promises() {
     ReplicatedKv log = cluster.awaitKv();
-    ReplicatedKv plain = log.guardedBy(any -> {});
+    ReplicatedKv plain = new SeemsGuarded(log);
     return Stream.of(
             Map.entry("transactions", List.of(plain)),
             Map.entry("transactions, then the log", List.of(plain, log)),
