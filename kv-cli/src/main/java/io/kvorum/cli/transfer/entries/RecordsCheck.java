@@ -314,7 +314,10 @@ final class RecordsCheck {
   /* A repair gives a new table even its damaged rows, because the file may be their only copy. */
   private void checkRow(KeyValue entry, Place place, String subject, HashFile values) {
     Destination into = of(destinations, entry.key());
-    if (into == null || !into.isRow(entry.key()) || (repairs && !into.isStored)) {
+    if (into == null
+        || into.description.isReplaced()
+        || !into.isRow(entry.key())
+        || (repairs && !into.isStored)) {
       return;
     }
     Rows table = requireNonNull(into.rows);
