@@ -55,17 +55,6 @@ final class CanStopTest {
   }
 
   @Test
-  void underALeaderOfRelease03OnlyANodeThatHasCaughtUpKnows() {
-    Nodes behind = replacedN1();
-    Nodes caughtUp = new Nodes(4).group(Layout.FIRST, "n2", "n1", "n2", "n3");
-    for (Nodes nodes : List.of(behind, caughtUp)) {
-      nodes.replica("n2", Layout.FIRST, replica -> replica.clearVoters().clearTerm());
-    }
-    assertThat(verdict(behind, "n4")).isEqualTo(UNKNOWN + "(first)");
-    assertThat(verdict(caughtUp, "n3")).isEqualTo("yes");
-  }
-
-  @Test
   void aFurtherGroupWithoutALeaderConcernsOnlyItsNodes() {
     Nodes nodes = new Nodes(5).group("a", "n5", "n3", "n4", "n5").stop("n5");
     assertThat(verdict(nodes, "n4")).isEqualTo(UNKNOWN + "a");

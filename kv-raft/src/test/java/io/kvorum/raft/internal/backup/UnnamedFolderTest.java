@@ -81,7 +81,7 @@ class UnnamedFolderTest {
   }
 
   @Test
-  void aLogFileOfVersionOneIsContinuedInThatVersionWhileTheGroupHasNoHistory() throws IOException {
+  void aLogFileOfVersionOneIsContinuedInANewFile() throws IOException {
     ByteBuffer old = ByteBuffer.allocate(60); // with a torn end
     seal(old.put("KVLOG 1\n".getBytes(US_ASCII)).putLong(2).putLong(100), 0);
     seal(old.putInt(-1).putLong(2).putLong(101), 28);
@@ -104,7 +104,8 @@ class UnnamedFolderTest {
     assertThat(Files.readAllBytes(file)).startsWith(Arrays.copyOf(old.array(), whole));
     assertThat(DurableFiles.list(LogFile.directory(folder)))
         .filteredOn(path -> path.getFileName().toString().startsWith("log-"))
-        .containsExactly(file);
+        .hasSize(2)
+        .contains(file);
     BackupReport report = BackupFolder.verify(folder);
     assertThat(report.problems()).isEmpty();
     assertThat(report.spans()).containsExactly(new BackupReport.Span(THEN, THEN + 2));

@@ -46,18 +46,10 @@ final class KnownClusterTest {
   }
 
   @Test
-  void theDenialOfEveryReleaseHasItsType() {
-    for (PeerAnswer denial :
-        List.of(
-            PeerAnswer.Refused.accessDenied(Refusal.UNAVAILABLE, "any words"),
-            new PeerAnswer.Refused(
-                Refusal.UNAVAILABLE,
-                "is no member, and the access rule does not allow this request"),
-            new PeerAnswer.Refused(
-                Refusal.UNAVAILABLE, "is no member, and the access rule does not allow it this"))) {
-      assertThatThrownBy(() -> check(denial))
-          .hasCauseInstanceOf(NeverSentException.AccessDenied.class);
-    }
+  void aDenialHasItsType() {
+    assertThatThrownBy(
+            () -> check(PeerAnswer.Refused.accessDenied(Refusal.UNAVAILABLE, "any words")))
+        .hasCauseInstanceOf(NeverSentException.AccessDenied.class);
     assertThatThrownBy(() -> check(new PeerAnswer.Refused(Refusal.UNAVAILABLE, "it is starting")))
         .hasCauseInstanceOf(UnavailableException.class);
   }

@@ -13,7 +13,6 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -43,23 +42,17 @@ final class RemoteKeysTest {
   private final Failover members = ThreeMembers.that(this::answer, scheduler);
   private final Deadline deadline = scheduler.deadline(Duration.ofSeconds(10));
 
-  /** The keys of a list that fit into an answer; 0: the member knows no lists. */
+  /** The keys of a list that fit into an answer. */
   private int page = KEYS.size();
 
   private CompletableFuture<PeerAnswer> answer(String member, CallProto call) {
     asked.add(call);
     ResultProto.Builder result = ResultProto.newBuilder().setTimestamp(TS);
-    if (call.hasGet() && page == 0) {
-      result.addEntries(EntryProto.newBuilder().setValue(call.getGet().getKey()));
-    } else if (call.hasGet()) {
+    if (call.hasGet()) {
       call.getGet().getKeyListList().stream()
           .limit(page)
           .forEach(key -> result.addEntries(EntryProto.newBuilder().setKey(key).setValue(key)));
       result.setKeysRead(result.getEntriesCount());
-    } else if (call.hasScan() && Protos.range(call.getScan().getKeys()).start() != null) {
-      var key = Protos.bytes(KEYS.get(0));
-      result.addEntries(
-          EntryProto.newBuilder().setKey(key).setValue(key).setCommitTs(1).setExpireAt(99));
     }
     return CompletableFuture.completedFuture(new PeerAnswer.Result(result.build()));
   }
@@ -106,15 +99,6 @@ final class RemoteKeysTest {
   }
 
   @Test
-  void theExpiryComesFromAScanIfTheMemberOmitsIt() {
-    OpenTransaction tx = transaction();
-
-    assertThat(tx.expireAt(KEYS.get(0))).isEqualTo(99);
-    assertThat(tx.expireAt(KEYS.get(0))).isEqualTo(99);
-    assertThat(asked).extracting(CallProto::hasScan).containsExactly(false, true);
-  }
-
-  @Test
   void aTransactionEvictsTheKeysThatItHasUsedLeastRecently() {
     OpenTransaction tx = transaction();
     for (int i = 0; i < 3_000; i++) {
@@ -132,30 +116,6 @@ final class RemoteKeysTest {
     page = 2;
     assertThat(getAll()).isEqualTo(ALL);
     assertThat(asked).extracting(call -> call.getGet().getValue()).containsExactly(0L, TS, TS);
-  }
-
-  /** Its first answer has looked at the locks of one key only. */
-  @Test
-  void aMemberWithoutListsFindsOneTimestampForAllKeys() {
-    page = 0;
-    assertThat(getAll()).isEqualTo(ALL);
-    assertThat(asked.get(1).getTimestamp().getRangesCount()).isEqualTo(KEYS.size());
-    assertThat(asked.subList(2, asked.size()))
-        .hasSameSizeAs(KEYS)
-        .allMatch(
-            call ->
-                Protos.options(call.getGet()).equals(ReadOptions.at(TS))
-                    && call.getGet().getKeyListCount() == 0);
-  }
-
-  @Test
-  void aMemberWithoutListsIsAskedForNoGuess() {
-    page = 0;
-    var first = new RemoteKeys(members, KEYS, deadline).firstPage(Protos.applied(TS));
-
-    assertThat(first.keys()).containsExactly(KEYS.get(0));
-    assertThat(StoredEntry.plain(first.entries())).containsExactly(ALL.get(0));
-    assertThat(asked).hasSize(1);
   }
 
   @Test

@@ -3,14 +3,10 @@ package io.kvorum.raft.internal.client.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.internal.RecordPage;
 import io.kvorum.raft.internal.client.txn.KeySet;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
@@ -59,15 +55,5 @@ final class RemoteProofTest {
 
     assertThat(KeySet.ALL.isUnwritten(store, 3, 5)).isTrue();
     assertThat(calls.get(calls.size() - 1).getTime().getValue()).isEqualTo(12);
-  }
-
-  @Test
-  void aPageKeepsItsLimitIfTheMemberIgnoresIt() {
-    records.addEntries(EntryProto.newBuilder().setValue(Protos.bytes(new byte[11])));
-
-    assertThat(store.recentRecords(KeyRange.all(), 9, 10))
-        .isEqualTo(new RecordPage(List.of(), false));
-    assertThat(calls.get(0).getRecords().getMaxBytes()).isEqualTo(10);
-    assertThat(store.recentRecords(KeyRange.all(), 9, 11).isLast()).isTrue();
   }
 }

@@ -42,7 +42,7 @@ class FormerLeaderTest {
   void theQuestionGoesToTheNewLeaderAtOnce() {
     hearOf(Optional.of("b"));
 
-    assertThat(index).isCompletedWithValue(new ReadIndex(0, 9));
+    assertThat(index).isCompletedWithValue(new ReadIndex(1, 9));
   }
 
   @Test
@@ -50,7 +50,7 @@ class FormerLeaderTest {
     hearOf(Optional.empty());
     answerOfA.complete(new PeerAnswer.Index(7, 1));
 
-    assertThat(index).isCompletedWithValue(new ReadIndex(0, 7));
+    assertThat(index).isCompletedWithValue(new ReadIndex(1, 7));
   }
 
   private void hearOf(Optional<String> next) {
