@@ -29,8 +29,8 @@
  *
  * <p>{@code kv tables export} and {@code import} use the same formats for rows, with one column for
  * each field. The columns {@code kv:expire_at} and {@code kv:base} follow; see {@link
- * io.kvorum.cli.transfer.rows.RowBase}. An empty cell is null. A record, list or map is JSON, and a
- * string is a {@link io.kvorum.cli.transfer.rows.TextCell}. An import reads the file once into an
+ * io.kvorum.cli.transfer.rows.Baseline}. An empty cell is null. A record, list or map is JSON, and
+ * a string is a {@link io.kvorum.cli.transfer.rows.TextCell}. An import reads the file once into an
  * {@link io.kvorum.cli.transfer.rows.ImportPlan}, and writes that only if it has no errors. With
  * {@code --from}, cells follow the rules of a database instead: see {@link
  * io.kvorum.cli.transfer.format.DatabaseCells}. {@code --to postgres} is the inverse: see {@link

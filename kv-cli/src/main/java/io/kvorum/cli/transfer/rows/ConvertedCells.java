@@ -123,7 +123,9 @@ final class ConvertedCells {
             row.refuse(
                 column,
                 text,
-                reason(cell, "an exported value") + "; a new row needs an empty " + RowBase.COLUMN);
+                reason(cell, "an exported value")
+                    + "; a new row needs an empty "
+                    + Baseline.COLUMN);
           }
         });
   }

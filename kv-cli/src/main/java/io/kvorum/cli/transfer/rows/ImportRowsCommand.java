@@ -92,7 +92,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
         if (drafts.newWithoutExpiry() > 0 && TableOptions.hasExpiringRows(to, table)) {
           say(
               "rows of this table expire, but the file has no column "
-                  + RowBase.EXPIRY_COLUMN
+                  + Baseline.EXPIRY_COLUMN
                   + ": "
                   + Shown.count(drafts.newWithoutExpiry(), "new row")
                   + " will never expire");

@@ -26,7 +26,7 @@ final class InputRow {
   final Map<String, Object> fields = new LinkedHashMap<>();
 
   /** What the export saw; null if the file does not tell. */
-  @Nullable RowBase base;
+  @Nullable Baseline base;
 
   /** The expiry timestamp, or 0 for never; null keeps that of the stored row. */
   @Nullable Long expireAt;

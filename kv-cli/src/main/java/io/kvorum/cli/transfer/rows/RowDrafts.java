@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks rows of a file against the table's types, and against the rows that they replace. A row
- * with a {@link RowBase} is written only if the file has edited it, and nobody else has.
+ * with a {@link Baseline} is written only if the file has edited it, and nobody else has.
  */
 final class RowDrafts implements Closeable {
 
@@ -56,7 +56,7 @@ final class RowDrafts implements Closeable {
    *
    * @param row the stored row if the file's is left out
    * @param stored null for a new row
-   * @param expected the {@link RowBase#digest} that the write must find; 0 for any
+   * @param expected the {@link Baseline#digest} that the write must find; 0 for any
    */
   record Draft(InputRow input, Rows.Row row, Rows.@Nullable Row stored, Fate fate, long expected) {
     /** About how long its stored and its new value are. */
@@ -152,7 +152,7 @@ final class RowDrafts implements Closeable {
         blank.set(input.fields, null);
       }
     }
-    RowBase base = ownBase(input, key, stored);
+    Baseline base = ownBase(input, key, stored);
     Long given = input.expireAt;
     boolean editsExpiry = given != null && (base == null || !base.hasExpiry(given));
     if (stored != null
@@ -198,14 +198,14 @@ final class RowDrafts implements Closeable {
     } else if (stored == null) {
       checkNew(input, row);
     }
-    long expected = base == null || options.overwrites ? 0 : RowBase.digest(stored);
+    long expected = base == null || options.overwrites ? 0 : Baseline.digest(stored);
     Fate fate = stored == null ? Fate.ADDED : isChange ? Fate.CHANGED : Fate.UNCHANGED;
     return Optional.of(new Draft(input, row, stored, fate, expected));
   }
 
   /* Null in a load of an empty or another table, and for a copy of a row under a new key. */
-  private @Nullable RowBase ownBase(InputRow input, byte[] key, Rows.@Nullable Row stored) {
-    RowBase base = input.base;
+  private @Nullable Baseline ownBase(InputRow input, byte[] key, Rows.@Nullable Row stored) {
+    Baseline base = input.base;
     return base == null
             || options.ignoresBase
             || isFirstLoad
@@ -216,7 +216,7 @@ final class RowDrafts implements Closeable {
   }
 
   private void checkNew(InputRow input, Rows.Row row) {
-    RowBase base = input.base;
+    Baseline base = input.base;
     if (base != null && !options.ignoresBase && !base.hasFields(row)) {
       boolean isCopy = !base.hasKey(row.key());
       String keyField = table.description().keyField();

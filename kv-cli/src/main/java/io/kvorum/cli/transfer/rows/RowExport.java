@@ -23,7 +23,7 @@ record RowExport(Rows table, Expiries expiries, boolean withBase) {
 
   /** The columns that follow the fields. */
   List<String> extraColumns() {
-    return extra(RowBase.EXPIRY_COLUMN, RowBase.COLUMN);
+    return extra(Baseline.EXPIRY_COLUMN, Baseline.COLUMN);
   }
 
   private List<String> extra(String expiry, String base) {
@@ -47,7 +47,7 @@ record RowExport(Rows table, Expiries expiries, boolean withBase) {
           row,
           extra(
               Objects.toString(ExpiryOptions.timeOf(expireAt), ""),
-              withBase ? RowBase.of(table, row, expireAt).cell() : ""));
+              withBase ? Baseline.of(table, row, expireAt).cell() : ""));
       progress.reached(++rows);
     }
     return rows;

@@ -13,12 +13,12 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.records.DuplicateKeyException;
-import io.kvorum.records.internal.table.RowStore.Expiry;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Writes rows in their order, many in each transaction. One thread. */
 final class RowLoading {
@@ -123,7 +123,7 @@ final class RowLoading {
     for (int done = 0; done < rows.size(); ) {
       for (Rows.Row stored : table.leading(tx, keys.subList(done, keys.size()))) {
         RowSpool.Change row = rows.get(done++);
-        if (RowBase.digest(stored) != row.expected()) {
+        if (Baseline.digest(stored) != row.expected()) {
           throw new KvException(
               new Place(file, row.line()).describe("the stored row has changed during the import"));
         }
@@ -132,13 +132,13 @@ final class RowLoading {
   }
 
   /* A replica refuses a timestamp that is long over, or very far ahead. */
-  private static Expiry expiry(long expireAt, long now) {
+  private static Rows.@Nullable Expiry expiry(long expireAt, long now) {
     if (expireAt == RowSpool.Change.KEPT) {
-      return Expiry.KEPT;
+      return null;
     }
     return Expiries.isOver(expireAt, now) || Expiries.isFar(expireAt, now)
-        ? Expiry.after(Duration.ofMillis(Math.max(1, LogTime.millisOf(expireAt) - now)))
-        : Expiry.at(expireAt);
+        ? new Rows.Expiry(Duration.ofMillis(Math.max(1, LogTime.millisOf(expireAt) - now)), 0)
+        : new Rows.Expiry(null, expireAt);
   }
 
   private static long bytesOf(List<RowSpool.Change> group) {

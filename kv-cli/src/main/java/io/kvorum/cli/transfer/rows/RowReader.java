@@ -242,9 +242,9 @@ final class RowReader implements Source.Content {
       row.expireAt = row.place.expiry(Objects.toString(cells.apply(expiryAt), ""));
     }
     String base = baseAt < 0 ? "" : Objects.toString(cells.apply(baseAt), "").strip();
-    row.base = RowBase.parse(base);
+    row.base = Baseline.parse(base);
     if (row.base == null && !base.isEmpty()) {
-      row.refuse(RowBase.COLUMN, base, "no export has written; restore it, or leave it empty");
+      row.refuse(Baseline.COLUMN, base, "no export has written; restore it, or leave it empty");
     }
   }
 
@@ -437,9 +437,9 @@ final class RowReader implements Source.Content {
           throw place.refused(Shown.sentence("field " + column + " is given twice; keep one"));
         }
         columns.put(i, column);
-      } else if (name.strip().equalsIgnoreCase(RowBase.COLUMN)) {
+      } else if (name.strip().equalsIgnoreCase(Baseline.COLUMN)) {
         baseAt = i;
-      } else if (name.strip().equalsIgnoreCase(RowBase.EXPIRY_COLUMN)) {
+      } else if (name.strip().equalsIgnoreCase(Baseline.EXPIRY_COLUMN)) {
         expiryAt = i;
       } else if (InputText.isUndecoded(name)) {
         throw place.refused("the name of a field " + Place.UNDECODED);

@@ -336,12 +336,15 @@ public final class Rows {
    * @return how many rows were new or different
    */
   public int putAll(Transaction tx, List<? extends Map<String, ?>> rows) {
-    return putAll(tx, rows, position -> RowStore.Expiry.KEPT);
+    return putAll(tx, rows, position -> null);
   }
 
-  /** The same with the expiry of each row, by its position. */
+  /** A time to live, or else an expiry timestamp, which is 0 for never. */
+  public record Expiry(@Nullable Duration timeToLive, long timestamp) {}
+
+  /** The same with the expiry of each row, by its position; null keeps the stored one. */
   public int putAll(
-      Transaction tx, List<? extends Map<String, ?>> rows, IntFunction<RowStore.Expiry> expiries) {
+      Transaction tx, List<? extends Map<String, ?>> rows, IntFunction<@Nullable Expiry> expiries) {
     List<byte[]> primaryKeys = rows.stream().map(this::keyOf).toList();
     Map<Integer, Map<String, Object>> newRows = prepare(tx, primaryKeys, rows);
     int changed = 0;
@@ -349,7 +352,11 @@ public final class Rows {
       Map<String, ?> fields = rows.get(i);
       Map<String, Object> asNew = newRows.get(i);
       RowWrite row = store.read(tx, primaryKeys.get(i));
-      RowStore.Expiry expiry = expiries.apply(i);
+      Expiry given = expiries.apply(i);
+      RowStore.Expiry expiry =
+          given == null
+              ? RowStore.Expiry.KEPT
+              : new RowStore.Expiry(false, given.timeToLive(), given.timestamp());
       if (row.write(
           (shape, old) ->
               asNew != null && old == null && shape.equals(schema.row)

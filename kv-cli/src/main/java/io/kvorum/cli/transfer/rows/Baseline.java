@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param expiry the CRC-32 of the decimal milliseconds at which the row expires, or of 0
  * @param fields see {@link #digest}
  */
-record RowBase(int table, int key, int expiry, long fields) {
+record Baseline(int table, int key, int expiry, long fields) {
 
   /** No field has such a name. */
   static final String COLUMN = "kv:base";
@@ -36,17 +36,17 @@ record RowBase(int table, int key, int expiry, long fields) {
   private static final Pattern PADDED = Pattern.compile("\\.\\d*0$");
   private static final HexFormat HEX = HexFormat.of();
 
-  static RowBase of(Rows table, Rows.Row row, long expireAt) {
-    return new RowBase(crc(table.id()), crc(row.key()), crc(expireAt), digest(row));
+  static Baseline of(Rows table, Rows.Row row, long expireAt) {
+    return new Baseline(crc(table.id()), crc(row.key()), crc(expireAt), digest(row));
   }
 
   /** Null if no export has written the cell. */
-  static @Nullable RowBase parse(String cell) {
+  static @Nullable Baseline parse(String cell) {
     if (!CELL.matcher(cell).matches()) {
       return null;
     }
     ByteBuffer bytes = ByteBuffer.wrap(HEX.parseHex(cell.substring(1)));
-    return new RowBase(bytes.getInt(), bytes.getInt(), bytes.getInt(), bytes.getLong());
+    return new Baseline(bytes.getInt(), bytes.getInt(), bytes.getInt(), bytes.getLong());
   }
 
   /**
