@@ -75,10 +75,8 @@ final class ConvertedCells {
   private ConvertedCells() {}
 
   /**
-   * Notes errors in the row, and puts back the stored values that it only spells in another way.
-   *
-   * @param isOfSpreadsheet whether a spreadsheet is known to have saved the file, so that a rounded
-   *     value is no edit
+   * Notes errors in the row, and puts back the stored values that it only spells in another way, or
+   * that a known spreadsheet has only rounded.
    */
   static void check(InputRow row, Map<String, Object> stored, boolean isOfSpreadsheet) {
     row.cells.forEach(

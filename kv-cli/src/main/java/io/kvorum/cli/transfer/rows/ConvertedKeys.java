@@ -126,8 +126,7 @@ final class ConvertedKeys implements Closeable {
   }
 
   private static Set<String> forms(String text) {
-    Set<String> forms = new HashSet<>();
-    forms.add("text " + text);
+    Set<String> forms = new HashSet<>(Set.of("text " + text));
     forms.add("text " + ConvertedCells.narrowed(text));
     if (ConvertedCells.TRUTH.matcher(text).matches()) {
       forms.add("text " + text.toUpperCase(Locale.ROOT));
