@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
+
 import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * Sets how fresh a read of {@link ReplicatedKv} must be. Every kind reads one consistent state: all
@@ -72,12 +75,30 @@ public sealed interface ReadOptions {
   /**
    * Sees the state at one timestamp. Every replica gives the same answer, until the watermark
    * passes the timestamp; after that the read throws {@link ReadTimestampCompactedException}. Waits
-   * until this replica has applied a commit at or above the timestamp.
+   * until this replica has applied a commit at or above the timestamp. A {@link KvSnapshot} keeps
+   * the timestamp readable.
    *
-   * @param timestamp a commit timestamp, usually that of an earlier read or write
+   * @param timestamp a commit timestamp, usually that of an earlier read or write. A read refuses a
+   *     time since 1970, such as {@code System.currentTimeMillis()}
    */
   static ReadOptions at(long timestamp) {
     return new At(timestamp);
+  }
+
+  /**
+   * Sees the commits up to the end of a past millisecond, by the clock of the leader. A read
+   * refuses a moment in the future. The groups of a sharded store each have their own clock, so
+   * there a read may see a part of a transaction.
+   *
+   * @since 0.11
+   */
+  static ReadOptions at(Instant moment) {
+    Preconditions.notNull(moment, "moment");
+    if (moment.isBefore(Instant.EPOCH)
+        || moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE >> LOGICAL_BITS))) {
+      throw new InvalidArgumentException("no store has a timestamp for the moment " + moment);
+    }
+    return new At(((moment.toEpochMilli() + 1) << LOGICAL_BITS) - 1);
   }
 
   /**

@@ -319,6 +319,51 @@ public interface ReplicatedKv {
   /** As {@link #readTimestamp(KeyRange, ReadOptions)}, without waiting. */
   CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options);
 
+  /**
+   * Opens a snapshot of the newest state, linearizable. The caller must close it.
+   *
+   * @throws OverloadedException if 10,000 snapshots are open in a group
+   * @since 0.11
+   */
+  default KvSnapshot snapshot() {
+    ReplicatedKv call = withOneDeadline();
+    long newest = call.readTimestamp();
+    return new KvSnapshot(newest, StoreInternals.of(call).hold(newest));
+  }
+
+  /**
+   * As {@link #snapshot(long)}, for a past moment; see {@link ReadOptions#at(Instant)}.
+   *
+   * @throws InvalidArgumentException if the moment is in the future, or several groups held the
+   *     keys then: each stamps its own part of a transaction, so no moment shows one state of them
+   * @since 0.11
+   */
+  default KvSnapshot snapshot(Instant moment) {
+    ReplicatedKv call = withOneDeadline();
+    long timestamp = ((ReadOptions.At) ReadOptions.at(moment)).timestamp();
+    if (StoreInternals.of(call).groupsAt(timestamp) > 1) {
+      throw new InvalidArgumentException(
+          "a moment is no consistent state of a store with several groups; call snapshot(), or pass"
+              + " a timestamp that readTimestamp() has returned");
+    }
+    return call.snapshot(timestamp);
+  }
+
+  /**
+   * Opens a snapshot of a past state. The caller must close it.
+   *
+   * @param timestamp as in {@link ReadOptions#at(long)}. In a sharded store, take it from {@link
+   *     #readTimestamp()} or from another snapshot
+   * @throws ReadTimestampCompactedException if the watermark has passed the timestamp
+   * @since 0.11
+   */
+  default KvSnapshot snapshot(long timestamp) {
+    ReplicatedKv call = withOneDeadline();
+    // A read refuses a timestamp that this store has not had.
+    boolean unused = call.exists(new byte[0], ReadOptions.at(timestamp));
+    return new KvSnapshot(timestamp, StoreInternals.of(call).hold(timestamp));
+  }
+
   /** Returns the newest value as a stream, linearizable, or null if there is none. */
   default @Nullable LargeValue openStream(byte[] key) {
     return openStream(key, DefaultRead.OPTIONS);

@@ -59,6 +59,8 @@ import java.util.function.Function;
  * <tr><td>kvorum.watches</td><td>gauge</td><td>open watches</td></tr>
  * <tr><td>kvorum.watches.delay</td><td>gauge</td><td>age of the oldest commit that the slowest
  *     watch has not delivered</td></tr>
+ * <tr><td>kvorum.snapshot.age</td><td>gauge</td><td>for how long the oldest snapshot of the group
+ *     has been open; {@code kv status} names its holder</td></tr>
  * <tr><td>kvorum.memory.used, kvorum.memory.max</td><td>gauge</td><td>by {@code area} of the memory
  *     budget: store and local are native memory of the two stores, writes is the memory of the
  *     writes in flight</td></tr>

@@ -167,6 +167,11 @@ final class NodeGauges {
         "kvorum.watches.delay",
         "Age of the oldest commit that the slowest watch has not delivered",
         readings.number(s -> s.watches().slowest().toMillis() / 1e3));
+    meters.seconds(
+        "kvorum.snapshot.age",
+        "Time since the oldest snapshot of the group was opened",
+        readings.number(
+            s -> s.oldestSnapshot().map(held -> held.open().toMillis() / 1e3).orElse(0.0)));
   }
 
   private void memory(Meters meters) {

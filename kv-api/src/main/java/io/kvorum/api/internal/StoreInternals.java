@@ -35,6 +35,12 @@ public interface StoreInternals extends ReadCounts {
   /** Makes a write that does no harm beside the body of a transaction, even if that runs again. */
   long besideBody(LongSupplier write);
 
+  /** Keeps a timestamp readable until the result is run, which may happen more than once. */
+  Runnable hold(long timestamp);
+
+  /** How many groups held keys at a timestamp. */
+  int groupsAt(long timestamp);
+
   /** It checks no {@linkplain ReplicatedKv#guards guard}. */
   LeaseLog leaseLog();
 

@@ -13,6 +13,7 @@ import java.util.SortedMap;
  * @param replica its id
  * @param cluster the name of the cluster
  * @param certificateEnd when the certificate of this replica expires; empty without TLS
+ * @param oldestSnapshot of all that any process has open in the group
  */
 public record NodeStatistics(
     String replica,
@@ -23,7 +24,8 @@ public record NodeStatistics(
     Watches watches,
     Memory memory,
     Disk disk,
-    Optional<Instant> certificateEnd) {
+    Optional<Instant> certificateEnd,
+    Optional<Snapshot> oldestSnapshot) {
 
   /**
    * The group as this replica sees it.
@@ -90,4 +92,13 @@ public record NodeStatistics(
    * @param reserve the free space below which writes are refused
    */
   public record Disk(long log, long checkpoints, long store, long free, long reserve) {}
+
+  /**
+   * An open {@link io.kvorum.api.KvSnapshot}.
+   *
+   * @param holder the host and id of its process, as that process reports them
+   * @param open the time since it was opened
+   * @since 0.11
+   */
+  public record Snapshot(long timestamp, String holder, Duration open) {}
 }

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.lock.LeaseLog;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.txn.CurrentTransaction;
 import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.LongSupplier;
 
 /** The internals of a {@link KvClient}, and so of every wrapper around it. */
@@ -40,6 +44,25 @@ record ClientInternals(
   @Override
   public long besideBody(LongSupplier write) {
     return CurrentTransaction.outside(write);
+  }
+
+  @Override
+  public Runnable hold(long timestamp) {
+    return HeldSnapshot.open(
+        () -> groups(timestamp), timestamp, router.scheduler(), client.deadline());
+  }
+
+  @Override
+  public int groupsAt(long timestamp) {
+    long unused = client.readTimestamp(); // brings the routes up to date
+    return groups(timestamp).size();
+  }
+
+  private List<GroupClient> groups(long timestamp) {
+    return router.routes().current().pieces(KeyRange.all(), ReadOptions.at(timestamp)).stream()
+        .map(piece -> piece.target().access())
+        .distinct()
+        .toList();
   }
 
   @Override

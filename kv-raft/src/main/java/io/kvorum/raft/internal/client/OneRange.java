@@ -46,6 +46,11 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
   }
 
   @Override
+  public GroupClient access() {
+    return group;
+  }
+
+  @Override
   public Routing current() {
     return this;
   }

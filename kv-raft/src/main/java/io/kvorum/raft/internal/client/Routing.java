@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.GroupWrites.Submitted;
@@ -31,6 +32,8 @@ public interface Routing {
 
   /** A group that gets writes. */
   interface Target {
+
+    GroupClient access();
 
     GroupWrites writes();
 

@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.time.Duration;
@@ -150,13 +151,8 @@ public interface GroupClient {
    */
   CompletableFuture<@Nullable Void> audit(AuditEvent event);
 
-  /**
-   * Keeps the commits from a timestamp on beyond the retention, while this node's replica leads and
-   * until the result is run, once.
-   */
-  default Runnable retain(long ts) {
-    return () -> {};
-  }
+  /** Begins, renews or ends the hold of a snapshot. Fails as {@code SnapshotHolds.note} does. */
+  CompletableFuture<?> hold(HoldProto hold, Deadline deadline);
 
   /** The clock that the log goes by. */
   long millis();

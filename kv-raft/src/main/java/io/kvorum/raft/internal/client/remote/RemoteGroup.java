@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -36,6 +37,7 @@ import io.kvorum.raft.internal.group.watch.WatchedGroups;
 import io.kvorum.raft.internal.group.write.ReserveGate;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
@@ -299,6 +301,19 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
               }
               return null;
             });
+  }
+
+  /* A member of 0.10 refuses the call. Its group keeps the snapshot only for the retention. */
+  @Override
+  public CompletableFuture<?> hold(HoldProto hold, Deadline deadline) {
+    return members
+        .ask(millis -> CallProto.newBuilder().setHold(hold).build(), deadline)
+        .thenApply(answered -> true)
+        .exceptionallyCompose(
+            error ->
+                CompletionCause.of(error) instanceof InvalidArgumentException
+                    ? CompletableFuture.completedFuture(false)
+                    : CompletableFuture.failedFuture(error));
   }
 
   /** Has the connections follow members that have moved; to be called every now and then. */

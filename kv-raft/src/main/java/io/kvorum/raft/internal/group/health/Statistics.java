@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
+import io.kvorum.raft.internal.group.maintenance.SnapshotHolds;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.watch.Watches;
@@ -21,6 +22,7 @@ public final class Statistics {
   private final AppliedWaiters applied;
   private final Submitter submitter;
   private final Watches watches;
+  private final SnapshotHolds holds;
   private final Counts counts;
   private final Supplier<NodeStatistics.Memory> memory;
   private final DiskUse disk;
@@ -36,6 +38,7 @@ public final class Statistics {
       AppliedWaiters applied,
       Submitter submitter,
       Watches watches,
+      SnapshotHolds holds,
       Counts counts,
       Supplier<NodeStatistics.Memory> memory,
       DiskUse disk,
@@ -45,6 +48,7 @@ public final class Statistics {
     this.applied = applied;
     this.submitter = submitter;
     this.watches = watches;
+    this.holds = holds;
     this.counts = counts;
     this.memory = memory;
     this.disk = disk;
@@ -62,7 +66,8 @@ public final class Statistics {
         watches.now(),
         memory.get(),
         disk.now(),
-        certificateEnd.get());
+        certificateEnd.get(),
+        holds.oldest());
   }
 
   private NodeStatistics.Raft raft() {

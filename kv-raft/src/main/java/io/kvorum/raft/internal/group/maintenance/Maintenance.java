@@ -11,13 +11,12 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
+import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -65,7 +64,10 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private final Worker worker;
   private final Scheduler scheduler;
 
-  private final Queue<Long> retained = new ConcurrentLinkedQueue<>();
+  private final SnapshotHolds holds;
+
+  /** Until then, by {@link #retentionNanos}, snapshots may be open that this replica has missed. */
+  private final long knowsHoldsAt;
 
   private volatile @Nullable Quiet quiet;
 
@@ -88,6 +90,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
       LongSupplier applied,
       GroupClock clock,
       Duration retention,
+      SnapshotHolds holds,
       LongPredicate isWatched,
       Consumer<Throwable> failed,
       Scheduler scheduler) {
@@ -101,6 +104,9 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
     this.due = new MaintenancePlan(store, retention.toMillis());
     this.newestCommits = new NewestCommits(retention.toNanos());
     this.collection = new GarbageCollection(store, this::rest, scheduler);
+    this.holds = holds;
+    this.knowsHoldsAt =
+        retentionNanos() + (store.lastCommitTs() == 0 ? 0 : holds.learningTime().toNanos());
     this.failed = failed;
     this.periodNanos = period(retention).toNanos();
     this.worker = scheduler.worker(this::run);
@@ -131,15 +137,12 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
     return raise.isPresent() ? propose(raise.get()) : CompletableFuture.completedFuture(raise);
   }
 
-  /** Proposes no watermark above a timestamp, until the result is run, once. Any thread. */
-  public Runnable retain(long ts) {
-    retained.add(ts);
-    return () -> retained.remove(ts);
-  }
-
   private long highestWatermark() {
     long seen = newestCommits.seen(retentionNanos(), due.store().lastCommitTs());
-    return retained.stream().reduce(seen, Math::min);
+    if (retentionNanos() - knowsHoldsAt < 0) {
+      return 0;
+    }
+    return Math.min(seen, holds.oldest().map(NodeStatistics.Snapshot::timestamp).orElse(seen));
   }
 
   /* The monotonic time by which the retention passes. */

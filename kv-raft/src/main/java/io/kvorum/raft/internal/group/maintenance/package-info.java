@@ -9,9 +9,10 @@
  * NewestCommits}): in a group that is mostly quiet that commit is far older, and reads that began
  * later still read at its timestamp. The setting of the replica that leads counts; give all
  * replicas the same setting. The leader proposes no watermark that would free nothing ({@code
- * MaintenancePlan}), so the log of an idle group does not grow. A reader that has opened a cursor
- * or a snapshot keeps its view; reads and watches at a timestamp that the watermark has passed are
- * refused, and so is a transaction that began before the watermark.
+ * MaintenancePlan}), so the log of an idle group does not grow. The watermark stays below each open
+ * snapshot ({@code SnapshotHolds}). A reader that has opened a cursor keeps its view; reads and
+ * watches at a timestamp that the watermark has passed are refused, and so is a transaction that
+ * began before the watermark.
  *
  * <p><b>Large values</b> whose versions the watermark has passed are deleted through the log too, a
  * bounded part with each watermark entry, so the leader proposes the watermark that is in force

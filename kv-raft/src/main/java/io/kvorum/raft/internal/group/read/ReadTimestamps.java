@@ -3,19 +3,24 @@ package io.kvorum.raft.internal.group.read;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.fsm.apply.UnappliedEntries;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.ReadKind;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,12 +42,14 @@ public final class ReadTimestamps implements TimestampSource {
   private final AppliedWaiters applied;
   private final UnappliedEntries unapplied;
   private final ForkCheck forks;
+  private final BiFunction<Long, Deadline, CompletableFuture<?>> passTime;
   private final Executor readers;
   private final Scheduler scheduler;
   private final long maxRoundNanos;
   private final Freshness freshness;
 
   /**
+   * @param passTime brings the time of the log to a timestamp
    * @param readers read the records that are not in memory
    */
   public ReadTimestamps(
@@ -53,6 +60,7 @@ public final class ReadTimestamps implements TimestampSource {
       BoundedWaits waits,
       UnappliedEntries unapplied,
       ForkCheck forks,
+      BiFunction<Long, Deadline, CompletableFuture<?>> passTime,
       Executor readers,
       Duration retention) {
     this.server = server;
@@ -63,6 +71,7 @@ public final class ReadTimestamps implements TimestampSource {
     this.applied = waits.applied();
     this.unapplied = unapplied;
     this.forks = forks;
+    this.passTime = passTime;
     this.readers = readers;
     this.scheduler = waits.scheduler();
     this.maxRoundNanos = retention.toNanos() / 2;
@@ -74,8 +83,7 @@ public final class ReadTimestamps implements TimestampSource {
     if (options instanceof ReadOptions.AtLeast atLeast) {
       return waits.forCommit(atLeast.commitTs(), deadline);
     } else if (options instanceof ReadOptions.At at) {
-      return waits
-          .forCommit(at.timestamp(), deadline)
+      return reachTimestamp(at.timestamp(), deadline)
           .thenCompose(reached -> forks.check(at.timestamp(), readers));
     } else if (options instanceof ReadOptions.Stale stale) {
       return notOlderThan(stale.maxAge(), deadline);
@@ -90,6 +98,40 @@ public final class ReadTimestamps implements TimestampSource {
     return kind.isNewest()
         ? new NewestRead(keys, kindFor(keys, kind), deadline).find(1)
         : find(keys, options, deadline).thenApply(NarrowTimestamp::ofAllKeys);
+  }
+
+  private CompletableFuture<Long> reachTimestamp(long ts, Deadline deadline) {
+    long newest = applied.lastCommitTs();
+    if (LogTime.isUnixTime(ts, newest)) {
+      return CompletableFuture.failedFuture(
+          new InvalidArgumentException(
+              ts
+                  + " is no timestamp of this store, but looks like a time since 1970; pass an Instant, or the timestamp of a commit or read"));
+    } else if (ts <= newest || !LogTime.endsMillisecond(ts)) {
+      return waits.forCommit(ts, deadline);
+    }
+    // An Instant. No commit of a quiet group may ever reach it.
+    return catchUp(deadline)
+        .thenCompose(
+            caughtUp ->
+                ts <= applied.lastCommitTs()
+                    ? CompletableFuture.completedFuture(null)
+                    : passTimeTo(ts, deadline))
+        .thenCompose(passed -> waits.forCommit(ts, deadline));
+  }
+
+  private CompletableFuture<?> passTimeTo(long ts, Deadline deadline) {
+    return passTime
+        .apply(ts, deadline)
+        .handle(
+            (passed, error) -> {
+              if (error != null && CompletionCause.of(error) instanceof InvalidArgumentException) {
+                throw new InvalidArgumentException(
+                    Instant.ofEpochMilli(LogTime.millisOf(ts))
+                        + " is in the future, by the clock of the leader");
+              }
+              return error == null; // the wait for the timestamp tells of any other failure
+            });
   }
 
   /* A read of a lock decides who holds it, so it relies on no clock unless its caller says so. */

@@ -146,4 +146,10 @@ public final class DiskReserve {
   public boolean isLow() {
     return low;
   }
+
+  /** Whether less than twice the reserve is left, so that writes may be refused soon. */
+  public boolean isTight() {
+    poll();
+    return free / 2 < reserveBytes;
+  }
 }

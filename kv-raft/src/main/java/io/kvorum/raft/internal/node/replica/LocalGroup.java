@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.group.disk.StoreUse;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.CommitSource;
+import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Pacing;
@@ -36,8 +37,9 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
-  public Runnable retain(long ts) {
-    return replica.maintenance().retain(ts);
+  public CompletableFuture<?> hold(HoldProto hold, Deadline deadline) {
+    lifecycle().checkQuietly();
+    return replica.readSide().holds.hold(hold);
   }
 
   @Override

@@ -53,6 +53,14 @@ record PeerHandlers(
     dispatcher.onOwned(
         PeerRequest.RemoveMember.class,
         (remove, caller) -> done(membership.changeHere(remove, caller.identity())));
+    dispatcher.onCall(
+        CallProto.KindCase.HOLD,
+        call ->
+            replica
+                .readSide()
+                .holds
+                .hold(call.getHold())
+                .thenApply(held -> ResultProto.getDefaultInstance()));
     dispatcher.onAuditedCall(
         CallProto.KindCase.AUDIT,
         replica.context().threads().background(),

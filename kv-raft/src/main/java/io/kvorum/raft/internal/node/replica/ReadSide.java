@@ -2,10 +2,13 @@
 package io.kvorum.raft.internal.node.replica;
 
 import io.kvorum.api.KvException;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.maintenance.OutageGate;
+import io.kvorum.raft.internal.group.maintenance.SnapshotHolds;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.read.BoundedWaits;
 import io.kvorum.raft.internal.group.read.ForkCheck;
@@ -17,6 +20,7 @@ import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.StoredCommits;
 import io.kvorum.raft.internal.group.watch.Watches;
+import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -46,6 +50,7 @@ final class ReadSide {
   final GroupReads groupReads;
   final StoredCommits commits;
   final ReadCalls readCalls;
+  final HoldRelay holds;
 
   /**
    * @param log proposes on this replica
@@ -58,6 +63,7 @@ final class ReadSide {
       GroupHandle handle,
       Handshake handshake,
       OutageGate log,
+      Submitter submitter,
       BooleanSupplier hasLeaseLevel,
       Supplier<Set<String>> others,
       Function<ReadProto.Scope, TimestampSource> remoteTimestamps) {
@@ -96,6 +102,7 @@ final class ReadSide {
             new BoundedWaits(state.applied(), scheduler, lifecycle::refusal),
             state.machine().unapplied(),
             new ForkCheck(ServedStore.of(state)),
+            (ts, deadline) -> submitter.urgent(Commands.of(new Request.Clock(ts)), deadline),
             context.threads().readers(),
             context.settings().retention());
     this.commits =
@@ -114,6 +121,13 @@ final class ReadSide {
             readTimestamps,
             context.threads().readers(),
             lifecycle);
+    SnapshotHolds held =
+        new SnapshotHolds(
+            context.settings().retention(),
+            state.store()::minRetainedTs,
+            context.reserve()::isTight,
+            scheduler);
+    this.holds = new HoldRelay(held, handle.server(), handle.links(), scheduler);
     this.readCalls =
         new ReadCalls(
             commits,

@@ -179,6 +179,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
             handle,
             handshake,
             writeSide.log,
+            writeSide.submitter,
             () -> level().has(Request.READ_LEASE_LEVEL),
             () -> membership().others(),
             this::timestamps);
@@ -287,6 +288,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         () -> state.applied().applied().index(),
         state.clock(),
         context.settings().retention(),
+        readSide.holds.own(),
         readSide.watches::haveReached,
         state.events()::broken,
         context.scheduler());
@@ -312,6 +314,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         state.applied(),
         writeSide.submitter,
         readSide.watches,
+        readSide.holds.own(),
         state.observation().counts(),
         () ->
             new NodeStatistics.Memory(
@@ -523,10 +526,6 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     return context.group().join().isEmpty() && !context.directory().identity().isAdmitted();
   }
 
-  Maintenance maintenance() {
-    return maintenance;
-  }
-
   @Override
   public boolean isExpectedToServe() {
     return state.lifecycle().failure().isEmpty()
@@ -602,7 +601,13 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   /** The replica's status for an operator, by the name of each fact. */
   public Map<String, String> report() {
     return new ReplicaReport(
-            context, state, server, memberSide.membership, health, memberSide.level)
+            context,
+            state,
+            server,
+            memberSide.membership,
+            health,
+            memberSide.level,
+            readSide.holds.own())
         .lines();
   }
 

@@ -7,6 +7,7 @@ import io.kvorum.api.internal.ProcessName;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.group.health.Health;
+import io.kvorum.raft.internal.group.maintenance.SnapshotHolds;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.node.membership.Membership;
@@ -24,7 +25,8 @@ record ReplicaReport(
     RaftGroup server,
     Membership membership,
     Health health,
-    GroupLevel level) {
+    GroupLevel level,
+    SnapshotHolds holds) {
 
   private static final String VERSION =
       KvorumJars.versionOf("io.kvorum", "kv-raft", ReplicaReport.class.getClassLoader())
@@ -46,6 +48,19 @@ record ReplicaReport(
     lines.put(
         "last_commit",
         last == 0 ? "none" : Instant.ofEpochMilli(LogTime.millisOf(last)).toString());
+    lines.put(
+        "oldest_snapshot",
+        holds
+            .oldest()
+            .map(
+                held ->
+                    "of "
+                        + Instant.ofEpochMilli(LogTime.millisOf(held.timestamp()))
+                        + ", open for "
+                        + held.open().toSeconds()
+                        + " s on "
+                        + held.holder())
+            .orElse("none"));
     lines.put("clock", Instant.ofEpochMilli(state.clock().millis()).toString());
     lines.put("max_value_bytes", String.valueOf(context.settings().storeOptions().maxValueBytes()));
     lines.put("feature_level", String.valueOf(FeatureLevel.of(state.store())));

@@ -59,6 +59,7 @@ class LoneLeaderTest {
           new BoundedWaits(applied, scheduler, () -> new KvException("closed")),
           unapplied,
           new ForkCheck(store),
+          (ts, deadline) -> new CompletableFuture<>(),
           Runnable::run,
           RETENTION);
   private long commitIndex = 1;

@@ -21,6 +21,7 @@ import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.Batch;
+import io.kvorum.raft.internal.client.HeldSnapshot;
 import io.kvorum.raft.internal.client.group.WriteResults;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
@@ -113,7 +114,10 @@ final class RangeMigration {
    * @return the timestamp at which the target has taken the range: all reads above it go there
    */
   long run(long after) {
-    Runnable release = from.access().retain(from.lastCommitTs()); // the copy may take longer
+    // The copy may outlast the retention.
+    Runnable release =
+        HeldSnapshot.open(
+            () -> List.of(from.access()), from.lastCommitTs(), from.scheduler(), deadline());
     throttle.start(remaining);
     boolean hasNextPiece = false;
     try {

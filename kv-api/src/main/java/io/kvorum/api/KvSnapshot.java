@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+/**
+ * One state of the store, which stays readable until it is closed. It outlasts the retention and a
+ * change of leader. Any thread may use it. {@link ReplicatedKv#snapshot()} opens it.
+ *
+ * <p>An open snapshot delays no write, but the replicas keep all versions from its timestamp on. So
+ * they end it a minute after they last heard from its node or client. They also end a snapshot that
+ * has been open for longer than the retention when a disk is nearly full. Once its versions are
+ * gone, a read throws {@link ReadTimestampCompactedException}; it never sees another state.
+ *
+ * @since 0.11
+ */
+public final class KvSnapshot implements AutoCloseable {
+
+  private final long timestamp;
+  private final Runnable release;
+  private volatile boolean isClosed;
+
+  KvSnapshot(long timestamp, Runnable release) {
+    this.timestamp = timestamp;
+    this.release = release;
+  }
+
+  /**
+   * Returns the options of a read that sees this state.
+   *
+   * @throws IllegalStateException if the snapshot is closed
+   */
+  public ReadOptions options() {
+    if (isClosed) {
+      throw new IllegalStateException("the snapshot is closed");
+    }
+    return ReadOptions.at(timestamp);
+  }
+
+  /** Returns its read timestamp. A watch after it continues from this state without a gap. */
+  public long timestamp() {
+    return timestamp;
+  }
+
+  /** Lets the replicas collect its versions. Does not block; a second call does nothing. */
+  @Override
+  public void close() {
+    isClosed = true;
+    release.run();
+  }
+
+  @Override
+  public String toString() {
+    return "snapshot at " + timestamp;
+  }
+}

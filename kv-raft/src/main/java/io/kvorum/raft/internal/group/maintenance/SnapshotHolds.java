@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.maintenance;
+
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.observe.NodeStatistics;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/*
+ * Implementation notes. Holds are not in the log: a client that may only read can have them, and
+ * they cost no write. Each voter keeps them instead, so the next leader has them already. A voter
+ * that has restarted lacks them until their holders renew them, and raises no watermark meanwhile.
+ *
+ * No result depends on a hold. If one is lost, the watermark passes, and reads are refused.
+ */
+
+/** The open snapshots of a group, as one replica has heard of them. Thread-safe. */
+public final class SnapshotHolds {
+
+  /** How often a holder repeats its hold. */
+  public static final Duration RENEWAL = Duration.ofSeconds(1);
+
+  /** A hold that is not repeated ends after this time. */
+  static final Duration TIME_TO_LIVE = Duration.ofMinutes(1);
+
+  static final int MOST = 10_000;
+
+  private static final int MAX_HOLDER_CHARS = 200;
+
+  private final Duration retention;
+  private final LongSupplier watermark;
+  private final BooleanSupplier isDiskTight;
+  private final Ticker ticker;
+
+  private final Map<Long, Hold> holds = new HashMap<>(); // guarded by this
+
+  private record Hold(long timestamp, String holder, long openedNanos, long renewedNanos) {}
+
+  /**
+   * @param isDiskTight whether this replica will soon refuse writes for want of space
+   */
+  public SnapshotHolds(
+      Duration retention, LongSupplier watermark, BooleanSupplier isDiskTight, Ticker ticker) {
+    this.retention = retention;
+    this.watermark = watermark;
+    this.isDiskTight = isDiskTight;
+    this.ticker = ticker;
+  }
+
+  /**
+   * Begins, renews or ends a hold.
+   *
+   * @throws ReadTimestampCompactedException if its snapshot is gone, or must end
+   * @throws OverloadedException if there are too many
+   */
+  public void note(HoldProto hold) {
+    long oldest = watermark.getAsLong();
+    Duration open = Duration.ofMillis(hold.getOpenMillis());
+    boolean mustEnd = open.compareTo(retention) >= 0 && isDiskTight.getAsBoolean();
+    long now = ticker.nanos();
+    synchronized (this) {
+      boolean isNew = holds.remove(hold.getId()) == null;
+      if (hold.getEnds()) {
+        return;
+      } else if (hold.getTimestamp() < oldest) {
+        throw new ReadTimestampCompactedException(hold.getTimestamp(), oldest);
+      } else if (mustEnd) {
+        throw new ReadTimestampCompactedException(
+            "the disk of a replica is nearly full, and the snapshot keeps old versions on it",
+            oldest);
+      } else if (isNew && holds.size() >= MOST) {
+        throw new OverloadedException(MOST + " snapshots are open already; close some", RENEWAL);
+      }
+      String holder = hold.getHolder();
+      holds.put(
+          hold.getId(),
+          new Hold(
+              hold.getTimestamp(),
+              holder.substring(0, Math.min(holder.length(), MAX_HOLDER_CHARS)),
+              now - TimeUnit.NANOSECONDS.convert(open),
+              now));
+    }
+  }
+
+  /** The snapshot with the lowest timestamp. */
+  public synchronized Optional<NodeStatistics.Snapshot> oldest() {
+    long now = ticker.nanos();
+    holds.values().removeIf(hold -> now - hold.renewedNanos() >= TIME_TO_LIVE.toNanos());
+    return holds.values().stream()
+        .min(
+            Comparator.comparingLong(Hold::timestamp)
+                .thenComparing(hold -> hold.openedNanos() - now))
+        .map(
+            hold ->
+                new NodeStatistics.Snapshot(
+                    hold.timestamp(), hold.holder(), Duration.ofNanos(now - hold.openedNanos())));
+  }
+
+  /** How long a replica that has started with data waits for the renewals. */
+  Duration learningTime() {
+    return Collections.min(List.of(retention, TIME_TO_LIVE));
+  }
+}
