@@ -82,7 +82,7 @@ record EveryType(
   }
 
   static final String COLUMNS =
-      "first text, number int, \"id.first\" text, flag boolean, tiny smallint, small smallint,"
+      "first text, number int, id_first text, flag boolean, tiny smallint, small smallint,"
           + " large bigint, single real, rate double precision, amount numeric, huge numeric,"
           + " token uuid, photo bytea, plan text, born date, opens time, closes timetz,"
           + " seen timestamp, paid timestamptz, sent timestamptz, due timestamptz, pause interval,"

@@ -60,8 +60,13 @@ final class ManualExportsTest extends OneNodeFixture {
         assertThat(users.get(1L)).isEqualTo(new OfPostgres(1, NAME, Plan.PAID));
         Files.delete(dir.resolve("users.csv"));
 
-        psql.query("\\c shop\ntruncate users; alter table users alter plan type text;");
-        follow(page, "--to postgres", psql, dir);
+        boolean isFolder = page.equals(GUIDE);
+        psql.query(
+            "\\c shop\n"
+                + (isFolder
+                    ? "drop table users"
+                    : "truncate users; alter table users alter plan type text"));
+        follow(page, isFolder ? "--to postgres --all" : "--to postgres users", psql, dir);
         String convert = "alter table users alter plan type plan using lower(plan)::plan";
         assertThat(page(REFERENCE)).contains(convert);
         psql.query("\\c shop\n" + convert);
@@ -131,7 +136,9 @@ final class ManualExportsTest extends OneNodeFixture {
                 Arrays.stream(command.strip().split(" ", -1))
                     .skip(1)
                     .map(word -> word.equals("kv-1:7101") ? address : word)
-                    .map(word -> word.startsWith("users.") ? dir.resolve(word).toString() : word)
+                    .map(
+                        word ->
+                            word.matches("users\\..*|copy") ? dir.resolve(word).toString() : word)
                     .toArray(String[]::new));
         assertThat(run.code()).as("%s: %s", command, run).isZero();
       } else {

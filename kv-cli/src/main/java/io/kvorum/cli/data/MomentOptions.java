@@ -6,6 +6,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.tools.Wording;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -36,6 +37,11 @@ public final class MomentOptions {
       return OptionalLong.of(checked(timestamp));
     }
     return time == null ? OptionalLong.empty() : OptionalLong.of(ofTime(time));
+  }
+
+  /** The moment, if it was named as a time. */
+  public Optional<Instant> time() {
+    return Optional.ofNullable(time).map(Times::parse);
   }
 
   /** The last commit timestamp of a moment that is written as either option takes it. */

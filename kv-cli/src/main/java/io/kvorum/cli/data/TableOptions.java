@@ -64,29 +64,36 @@ public final class TableOptions {
                     cluster.timestampOf(
                         KeyRange.prefix(name.getBytes(UTF_8)), moment.getAsLong())));
       }
-      Description found =
-          schemas
-              .describe(name)
-              .orElseThrow(
-                  () ->
-                      new InvalidInputException(
-                          "there is no table "
-                              + Shown.text(name)
-                              + "; list the tables (kv tables list)"));
-      if (found.isQueue()) {
-        throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
-      }
-      return action.run(cluster, schemas.rows(name));
+      return action.run(cluster, find(schemas, name));
     } catch (FieldException e) {
       throw new InvalidInputException(Shown.sentence(String.valueOf(e.getMessage())));
     } catch (CodecException e) {
-      throw new KvException(
-          Shown.sentence(
-              e.getMessage()
-                  + "; list the damaged rows "
-                  + CommandText.about("tables check", name)),
-          e);
+      throw damaged(name, e);
     }
+  }
+
+  /** The table that a user has named. */
+  public static Rows find(Schemas schemas, String name) {
+    Description found =
+        schemas
+            .describe(name)
+            .orElseThrow(
+                () ->
+                    new InvalidInputException(
+                        "there is no table "
+                            + Shown.text(name)
+                            + "; list the tables (kv tables list)"));
+    if (found.isQueue()) {
+      throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
+    }
+    return schemas.rows(name);
+  }
+
+  public static KvException damaged(String table, CodecException e) {
+    return new KvException(
+        Shown.sentence(
+            e.getMessage() + "; list the damaged rows " + CommandText.about("tables check", table)),
+        e);
   }
 
   /** Refuses a table whose rows an undo or import is rewriting. */

@@ -34,7 +34,8 @@
  * {@link io.kvorum.cli.transfer.rows.ImportPlan}, and writes that only if it has no errors. With
  * {@code --from}, cells follow the rules of a database instead: see {@link
  * io.kvorum.cli.transfer.format.DatabaseCells}. {@code --to postgres} is the inverse: see {@link
- * io.kvorum.cli.transfer.rows.PostgresOutput}.
+ * io.kvorum.cli.transfer.rows.PostgresOutput}, and for all tables {@link
+ * io.kvorum.cli.transfer.rows.PostgresFolder}.
  */
 @NullMarked
 package io.kvorum.cli.transfer;

@@ -12,7 +12,8 @@ public final class ExpiryOptions {
 
   @Option(
       names = "--with-expiries",
-      description = "write the times of expiry; the default, except for PostgreSQL")
+      description =
+          "write the times of expiry; the default, except for a single table to PostgreSQL")
   private boolean isWanted;
 
   @Option(

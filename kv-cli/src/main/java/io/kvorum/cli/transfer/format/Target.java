@@ -28,13 +28,22 @@ import java.nio.file.attribute.FileAttribute;
 import java.util.Set;
 
 /**
- * The file of an export, which only its owner can read, and which gets its name when it is whole;
- * or standard output.
+ * The file or folder of an export, which only its owner can read, and which gets its name when it
+ * is whole; or standard output.
  */
 public final class Target {
 
   public interface Writing<T> {
     T writeTo(OutputStream out) throws IOException;
+  }
+
+  /** A folder that has not got its name yet. */
+  public interface Folder {
+    <T> T write(String name, Writing<T> writing) throws IOException;
+  }
+
+  public interface Filling<T> {
+    T fill(Folder folder) throws IOException;
   }
 
   private final String file;
@@ -77,6 +86,17 @@ public final class Target {
     }
   }
 
+  public <T> T writeFolder(Filling<T> filling) {
+    if (isStdout) {
+      throw new InvalidInputException("a folder cannot be written to standard output; name one");
+    }
+    try {
+      return toFolder(filling, Path.of(file));
+    } catch (IOException e) {
+      throw notWritten(e);
+    }
+  }
+
   private RuntimeException notWritten(IOException e) {
     return isStdout
         ? new OutputFailedException(e)
@@ -84,24 +104,60 @@ public final class Target {
   }
 
   private static <T> T toFile(Writing<T> writing, Path target) throws IOException {
-    if (Files.exists(target)) {
-      throw new InvalidInputException(target + " already exists; name a new file");
-    }
-    Path unfinished = target.resolveSibling(target.getFileName() + ".unfinished");
+    Path unfinished = target.resolveSibling(unfinishedName(target));
     try {
-      T done;
-      try (OutputStream out = createPrivate(unfinished)) {
-        done = writing.writeTo(out);
-      }
-      DurableFiles.sync(unfinished); // or a power loss could leave the name on a part of the file
-      Files.move(unfinished, target);
-      Path folder = target.toAbsolutePath().resolveSibling(".");
-      if (Files.isReadable(folder)) {
-        DurableFiles.sync(folder);
-      }
+      T done = fill(unfinished, writing);
+      publish(unfinished, target);
       return done;
     } finally {
       Files.deleteIfExists(unfinished);
+    }
+  }
+
+  /* A temporary folder is private, and two exports to one name cannot mix their files in it. */
+  private static <T> T toFolder(Filling<T> filling, Path target) throws IOException {
+    Path unfinished = Files.createTempDirectory(parentOf(target), unfinishedName(target));
+    try {
+      T done =
+          filling.fill(
+              new Folder() {
+                @Override
+                public <R> R write(String name, Writing<R> writing) throws IOException {
+                  return fill(unfinished.resolve(name), writing);
+                }
+              });
+      DurableFiles.sync(unfinished);
+      publish(unfinished, target);
+      return done;
+    } finally {
+      DurableFiles.deleteTree(unfinished);
+    }
+  }
+
+  private static String unfinishedName(Path target) {
+    if (Files.exists(target)) {
+      throw new InvalidInputException(target + " already exists; give a new name");
+    }
+    return target.getFileName() + ".unfinished";
+  }
+
+  private static Path parentOf(Path target) {
+    return target.toAbsolutePath().resolveSibling(".");
+  }
+
+  private static <T> T fill(Path file, Writing<T> writing) throws IOException {
+    T done;
+    try (OutputStream out = createPrivate(file)) {
+      done = writing.writeTo(out);
+    }
+    DurableFiles.sync(file); // or a power loss could leave the name on a part of the file
+    return done;
+  }
+
+  private static void publish(Path unfinished, Path target) throws IOException {
+    Files.move(unfinished, target);
+    if (Files.isReadable(parentOf(target))) {
+      DurableFiles.sync(parentOf(target));
     }
   }
 

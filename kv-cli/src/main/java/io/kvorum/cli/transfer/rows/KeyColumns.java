@@ -51,8 +51,12 @@ final class KeyColumns {
         .toList();
   }
 
-  /** The shortest name by which an import finds a column of {@link #flatRow}. */
-  String nameOf(Column column) {
+  /** The names of the columns of {@link #flatRow} in PostgreSQL. An import knows them. */
+  List<String> postgresNames() {
+    return PostgresNames.of(flatRow().stream().map(this::nameOf).toList());
+  }
+
+  private String nameOf(Column column) {
     String name = column.field().name();
     return Column.named(name, table) == null ? name : column.toString();
   }
@@ -74,7 +78,11 @@ final class KeyColumns {
     }
     Map<String, Column> found = new HashMap<>();
     for (String name : header) {
-      Column part = Column.named(key + "." + name, table);
+      Column part =
+          parts.stream()
+              .filter(each -> PostgresNames.of(nameOf(each)).equals(name))
+              .findFirst()
+              .orElse(Column.named(key + "." + name, table));
       if (part != null && open.contains(part) && Column.named(name, table) == null) {
         found.put(name, part);
       }

@@ -27,17 +27,31 @@ final class PostgresOutput implements RowOutput {
   /** Before version 18, psql ends the data at such a line even within a quoted cell. */
   private static final Pattern END_MARKER = Pattern.compile("(?<=\n)\\\\\\.(?=\r?\n)");
 
+  private final Description table;
   private final List<Column> columns;
   private final List<PostgresValues> values;
   private final Writer out;
 
-  PostgresOutput(Description table, List<String> extra, OutputStream out) throws IOException {
+  /** The caller writes the {@link #header}. */
+  PostgresOutput(Description table, Writer out) {
+    this.table = table;
+    this.columns = new KeyColumns(table).flatRow();
+    this.values = columns.stream().map(PostgresValues::new).toList();
+    this.out = out;
+  }
+
+  /** Begins a file of one table. */
+  static RowOutput of(Description table, List<String> extra, OutputStream out) throws IOException {
     KeyColumns key = new KeyColumns(table);
-    columns = key.flatRow();
-    values = columns.stream().map(PostgresValues::new).toList();
-    this.out = Target.text(out);
-    this.out.write(
-        Stream.concat(columns.stream().map(key::nameOf), extra.stream())
+    PostgresOutput output = new PostgresOutput(table, Target.text(out));
+    output.header(Stream.concat(key.postgresNames().stream(), extra.stream()).toList());
+    return output;
+  }
+
+  void header(List<String> names) throws IOException {
+    out.write(
+        names.stream()
+            .map(name -> name.matches("[\\w:]+") ? name : quoted(name))
             .collect(Collectors.joining(",", "", "\n")));
   }
 
@@ -47,7 +61,7 @@ final class PostgresOutput implements RowOutput {
     extra.forEach(cell -> cells.add(cell.isEmpty() ? null : cell));
     out.write(
         cells.stream()
-            .map(cell -> cell == null ? "" : '"' + escaped(cell) + '"')
+            .map(cell -> cell == null ? "" : quoted(cell))
             .collect(Collectors.joining(",", "", "\n")));
   }
 
@@ -64,6 +78,8 @@ final class PostgresOutput implements RowOutput {
                     + columns.get(i)
                     + " of row "
                     + Place.quoted(row.keyText())
+                    + " in "
+                    + table
                     + ", which "
                     + e.getMessage()
                     + "; correct the row, or export JSON lines"),
@@ -74,9 +90,11 @@ final class PostgresOutput implements RowOutput {
   }
 
   /* COPY lets the quotes close before the marker, and open again after it. */
-  private static String escaped(String cell) {
+  private static String quoted(String cell) {
     String text = cell.replace("\"", "\"\"");
-    return text.contains("\n\\.") ? END_MARKER.matcher(text).replaceAll("\"$0\"") : text;
+    return '"'
+        + (text.contains("\n\\.") ? END_MARKER.matcher(text).replaceAll("\"$0\"") : text)
+        + '"';
   }
 
   @Override

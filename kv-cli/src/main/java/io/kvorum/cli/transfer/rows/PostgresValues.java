@@ -71,13 +71,43 @@ final class PostgresValues {
    * @param value a tree of JSON
    */
   String write(Object value) {
-    if (type.equals("record") || type.startsWith("Map<")) {
+    if (isJson()) {
       checkJson(value);
       return Json.text(value);
     }
     return value instanceof List<?> list
         ? PostgresArray.print(list, dimensions, this::scalar)
         : scalar(value);
+  }
+
+  private boolean isJson() {
+    return type.equals("record") || type.startsWith("Map<");
+  }
+
+  /** The type of a column that takes all of these values. */
+  String sqlType() {
+    return isJson() ? "jsonb" : scalarType() + "[]".repeat(dimensions);
+  }
+
+  private String scalarType() {
+    return switch (type) {
+      case "boolean", "Boolean" -> "boolean";
+      case "byte", "Byte", "short", "Short" -> "smallint";
+      case "int", "Integer", "Year" -> "integer";
+      case "long", "Long" -> "bigint";
+      case "float", "Float" -> "real";
+      case "double", "Double" -> "double precision";
+      case "BigDecimal", "BigInteger" -> "numeric";
+      case "UUID" -> "uuid";
+      case "byte[]" -> "bytea";
+      case "LocalDate" -> "date";
+      case "LocalTime" -> "time";
+      case "OffsetTime" -> "timetz";
+      case "LocalDateTime" -> "timestamp";
+      case "Instant", "OffsetDateTime", "ZonedDateTime" -> "timestamptz";
+      case "Duration", "Period" -> "interval";
+      default -> "text";
+    };
   }
 
   /** What PostgreSQL will change in the values written so far. */

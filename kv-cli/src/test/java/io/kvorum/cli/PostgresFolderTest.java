@@ -1,0 +1,355 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.attribute.PosixFilePermissions.fromString;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvNode;
+import io.kvorum.records.Migration;
+import io.kvorum.records.Table;
+import io.kvorum.records.internal.tools.Schemas;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.process.JavaCommand;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code kv tables export --to postgres --all}, and a real PostgreSQL that loads its folder. */
+@Tag("slow")
+@Timeout(600)
+@SuppressWarnings("NullAway.Init")
+final class PostgresFolderTest extends OneNodeFixture {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  private DatabasePrograms psql;
+  private Path dir;
+  private Path folder;
+
+  @BeforeAll
+  void startPostgres(@TempDir Path data) throws Exception {
+    psql = DatabasePrograms.postgres(data);
+  }
+
+  @AfterAll
+  void stopPostgres() {
+    if (psql != null) {
+      psql.close();
+    }
+  }
+
+  @BeforeEach
+  void clear(@TempDir Path files) throws Exception {
+    dir = files;
+    folder = dir.resolve("it's-a-copy");
+    Schemas.of(kv).list().forEach(each -> kv.deletePrefix((each.name() + "/").getBytes(UTF_8)));
+    psql.query("drop schema public cascade; create schema public;");
+  }
+
+  record Note(long id, String text) {}
+
+  private Table<Long, Note> notes(String name) {
+    return notes(kv, name);
+  }
+
+  private static Table<Long, Note> notes(ReplicatedKv store, String name) {
+    return Table.builder(name, Note.class, "id", Long.class).open(store);
+  }
+
+  private Run export(int code, String options) {
+    return run(code, "tables export --to postgres --all " + folder + options);
+  }
+
+  /* From another folder, and without the options that the script must set itself. */
+  private void load() throws Exception {
+    psql.shell("PGCLIENTENCODING=LATIN1 psql -f \"" + folder.resolve("load.sql") + '"');
+  }
+
+  private List<String> select(String sql) throws Exception {
+    return Files.readAllLines(psql.query(sql, "-At"));
+  }
+
+  private List<String> columns(String table) throws Exception {
+    return select(
+        "select attname || ' ' || format_type(atttypid, null) from pg_attribute where attnum > 0"
+            + (" and attrelid = 'public." + table + "'::regclass order by attnum"));
+  }
+
+  private List<String> tables() throws Exception {
+    return select("select tablename from pg_tables where schemaname = 'public' order by 1");
+  }
+
+  private List<String> constraints(String table) throws Exception {
+    return select(
+        "select pg_get_constraintdef(oid) from pg_constraint"
+            + (" where conrelid = 'public." + table + "'::regclass"));
+  }
+
+  @Test
+  void everyCellOfEveryTypeArrives() throws Exception {
+    System.out.println("PostgresFolderTest: -Dkvorum.seed=" + DatabaseRowsTest.SEED);
+    List<EveryType> rows = EveryType.rows(new Random(DatabaseRowsTest.SEED), 400, 1_000);
+    Table.builder("everyType", EveryType.class, "id", EveryType.Key.class).open(kv).insertAll(rows);
+    notes("empty");
+
+    assertThat(export(0, " --json").out()).startsWith("{\"tables\":2,\"rows\":400,\"timestamp\":");
+    load();
+
+    assertThat(Files.getPosixFilePermissions(folder)).isEqualTo(fromString("rwx------"));
+    assertThat(tables()).containsExactly("empty", "every_type");
+    psql.query("create table expected (" + EveryType.COLUMNS + ")");
+    assertThat(columns("every_type")).isEqualTo(columns("expected"));
+    assertThat(constraints("every_type")).containsExactly("PRIMARY KEY (number, id_first)");
+    Table<EveryType.Key, EveryType> back =
+        Table.builder("back", EveryType.class, "id", EveryType.Key.class).open(kv);
+    Path cells = psql.query("\\copy every_type to stdout (format csv, header)");
+    run(0, "tables import --from postgres back " + cells);
+    PostgresExportTest.assertSameRows(back, rows);
+  }
+
+  @SuppressWarnings("IdentifierName")
+  record Awkward(
+      long id,
+      int select,
+      int xmin,
+      int htmlURLPath,
+      int userId,
+      int userID,
+      int a$$b,
+      int aNameThatGoesOnForLongerThanTheLimitOfAnyDatabaseEverAllows) {}
+
+  @Test
+  void awkwardNamesArrive() throws Exception {
+    Table.builder("order", Awkward.class, "id", Long.class)
+        .open(kv)
+        .insert(new Awkward(1, 2, 3, 4, 5, 6, 7, 8));
+    List<String> names =
+        List.of("--", "..", "Users", "date", "date_pkey", "pg_class", "users", "x".repeat(100));
+    names.forEach(name -> notes(name).insert(new Note(1, name)));
+    notes("audit-log.v2").insert(new Note(1, ":schema\n\\.\n\\q\n"));
+
+    export(0, "");
+    load();
+
+    for (String name : names) {
+      assertThat(select("select text from public.\"" + name + '"')).containsExactly(name);
+    }
+    assertThat(select("select text from audit_log_v2"))
+        .containsExactly(":schema", "\\.", "\\q", "");
+    assertThat(
+            select(
+                "select id, \"select\", xmin_, html_url_path, \"userId\", \"userID\", a$$b,"
+                    + " a_name_that_goes_on_for_longer_than_the_limit_of_any_"
+                    + "database_ever_allows from \"order\""))
+        .containsExactly("1|2|3|4|5|6|7|8");
+  }
+
+  @Test
+  void namesThatDifferOnlyBeyondTheLimitAreRefused() {
+    notes("x".repeat(63) + "a");
+    notes("x".repeat(63) + "b");
+    assertThat(export(1, "").err()).contains("xa and x", "63 bytes");
+    assertThat(dir).isEmptyDirectory();
+  }
+
+  record Offer(long id, String expireAt) {}
+
+  @Test
+  void onlyATableWithExpiringRowsGetsTheirColumn() throws Exception {
+    notes("lasting").insert(new Note(1, "a"));
+    Table<Long, Note> tokens = notes("tokens");
+    tokens.insertAll(List.of(new Note(1, "a"), new Note(3, "c")));
+    tokens.put(new Note(2, "b"), Duration.ofHours(10));
+    Table.builder("offers", Offer.class, "id", Long.class)
+        .open(kv)
+        .put(new Offer(1, "soon"), Duration.ofHours(10));
+
+    export(0, "");
+    load();
+
+    assertThat(columns("lasting")).containsExactly("id bigint", "text text");
+    String hours = "round(extract(epoch from %s - now()) / 3600)";
+    assertThat(select("select id, text, " + hours.replace("%s", "expire_at") + " from tokens"))
+        .containsExactly("1|a|", "2|b|10", "3|c|");
+    assertThat(
+            select("select expire_at, " + hours.replace("%s", "\"kv:expire_at\"") + " from offers"))
+        .containsExactly("soon|10");
+
+    folder = dir.resolve("without");
+    export(0, " --without-expiries");
+    assertThat(folder.resolve("load.sql")).content().doesNotContain("timestamptz");
+  }
+
+  record Word(@Nullable String language, String word) {}
+
+  record Entry(Word id) {}
+
+  @Test
+  void aKeyWithANullPartBecomesAUniqueConstraint() throws Exception {
+    Table.builder("words", Entry.class, "id", Word.class)
+        .open(kv)
+        .insert(new Entry(new Word(null, "a")));
+    assertThat(export(0, "").err()).contains("table words", "unique constraint");
+    load();
+    assertThat(constraints("words")).containsExactly("UNIQUE NULLS NOT DISTINCT (language, word)");
+  }
+
+  @Test
+  void aFailedLoadLeavesNoTable() throws Exception {
+    notes("a").insert(new Note(1, "a"));
+    notes("b").insert(new Note(1, "b"));
+    export(0, "");
+    psql.query("create table b (id bigint, text text)");
+
+    assertThatThrownBy(this::load).hasMessageContaining("already exists");
+
+    assertThat(tables()).containsExactly("b");
+    assertThat(select("table b")).isEmpty();
+  }
+
+  @Test
+  void aFailedExportLeavesNoFolder() throws Exception {
+    assertThat(export(2, "").err()).contains("no tables");
+    notes("a").insert(new Note(1, "a"));
+    notes("b").insert(new Note(1, "\0"));
+    assertThat(export(1, "").err()).contains("table b", "zero character");
+    export(2, " a");
+    run(2, "tables export --all " + folder);
+    run(2, "tables export --to postgres " + folder);
+    run(2, "tables export --to postgres --all -");
+    assertThat(dir).isEmptyDirectory();
+
+    Files.createDirectory(folder);
+    assertThat(export(2, "").err()).contains("already exists");
+  }
+
+  @Test
+  void aPastMomentHasItsOwnTablesAndRows() throws Exception {
+    notes("a").insert(new Note(1, "then"));
+    Instant then = Instant.now().plusMillis(50);
+    await().until(() -> Instant.now().isAfter(then.plusMillis(50)));
+    notes("a").put(new Note(1, "now"));
+    notes("b");
+
+    export(0, " --time " + then);
+    load();
+
+    assertThat(tables()).containsExactly("a");
+    assertThat(select("table a")).containsExactly("1|then");
+  }
+
+  @Test
+  void aTableThatLacksRowsBecauseOfAMigrationIsLeftOut() throws Exception {
+    Table<Long, Note> old = notes("old");
+    old.insert(new Note(1, "a"));
+    Migration migration =
+        Table.builder("next", Note.class, "text", String.class)
+            .migratedFrom(old, same -> same, same -> same)
+            .open(kv)
+            .migration();
+    assertThat(export(0, "").err()).contains("table next is left out", "1 row of 1 table");
+
+    migration.start();
+    migration.complete();
+    folder = dir.resolve("later");
+    assertThat(export(0, "").err()).contains("table old is left out");
+    load();
+    assertThat(tables()).containsExactly("next");
+    assertThat(select("table next")).containsExactly("1|a");
+  }
+
+  @Test
+  void aShardedStoreIsExportedWholeButNotAtATime() throws Exception {
+    try (KvNode node = KvNode.open(dir.resolve("node"))) {
+      node.awaitLeader(PATIENCE);
+      notes(node.kv(), "a").insert(new Note(1, "first"));
+      notes(node.kv(), "b").insert(new Note(1, "second"));
+      node.groups().add("g", "n1=" + addressOf(node)).awaitLeader(PATIENCE);
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(KeyRange.from("b".getBytes(UTF_8)), "g", PATIENCE);
+      String export = "tables export --sharded --at " + addressOf(node) + " --to postgres ";
+      String all = export + "--all " + folder;
+      String time = " --time " + Instant.now();
+
+      assertThat(Run.of((all + time).split(" ", -1)).err()).contains("several groups");
+      assertThat(folder).doesNotExist();
+      for (String line : List.of(export + "b " + dir.resolve("b.csv") + time, all)) {
+        Run run = Run.of(line.split(" ", -1));
+        assertThat(run.code()).as("%s: %s", line, run).isZero();
+      }
+    }
+    load();
+    assertThat(dir.resolve("b.csv")).content().contains("second");
+    assertThat(select("table a union all table b")).containsExactly("1|first", "1|second");
+  }
+
+  private static String addressOf(KvNode node) {
+    return node.members().values().iterator().next().address();
+  }
+
+  /** Transactions go on beside the export, and each gives the last row of both tables one text. */
+  @Test
+  void manyRowsComeFromOneSnapshotThroughASmallHeap() throws Exception {
+    long rows = 5_000L * Integer.getInteger("kvorum.effort", 1);
+    try (LocalCluster cluster =
+        LocalCluster.start(
+            dir.resolve("cluster"),
+            1,
+            node -> node.retention(Duration.ofSeconds(1)).requestTimeout(PATIENCE))) {
+      ReplicatedKv store = cluster.awaitKv();
+      List<Table<Long, Note>> both = List.of(notes(store, "a"), notes(store, "b"));
+      for (long first = 0; first < rows; first += 1_000) {
+        List<Note> page =
+            LongStream.range(first, first + 1_000).mapToObj(id -> new Note(id, "n" + id)).toList();
+        both.forEach(table -> table.insertAll(page));
+      }
+      String at = cluster.address(cluster.awaitLeader().id());
+      List<String> arguments =
+          List.of("tables", "export", "--at", at, "--to=postgres", "--all", "" + folder);
+      Process export =
+          new ProcessBuilder(
+                  JavaCommand.of(dir, List.of("-Xmx256m"), Kv.class.getName(), arguments))
+              .redirectErrorStream(true)
+              .redirectOutput(dir.resolve("log").toFile())
+              .start();
+      try {
+        for (int round = 0; !export.waitFor(5, TimeUnit.MILLISECONDS); round++) {
+          Note last = new Note(rows - 1, "round " + round);
+          store.transact(
+              tx -> {
+                both.forEach(table -> table.in(tx).put(last));
+                return last;
+              });
+        }
+        System.out.print(Files.readString(dir.resolve("log")));
+        assertThat(export.exitValue()).isZero();
+      } finally {
+        export.destroyForcibly();
+      }
+    }
+    load();
+
+    assertThat(select("select count(*) from a natural join b")).containsExactly("" + rows);
+    assertThat(select("select id from a where text <> 'n' || id")).containsExactly("" + (rows - 1));
+  }
+}
