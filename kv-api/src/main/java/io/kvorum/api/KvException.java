@@ -28,7 +28,7 @@ public class KvException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  private @Nullable String remoteMessage;
+  private @Nullable String newMessage;
 
   public KvException(String message) {
     super(message);
@@ -39,17 +39,17 @@ public class KvException extends RuntimeException {
   }
 
   /**
-   * Gives an exception that was rebuilt from its fields the message that it had on another node.
+   * Replaces the message, such as by the one that the exception had on another node.
    *
    * @hidden
    */
-  public final KvException withRemoteMessage(String message) {
-    remoteMessage = message;
+  public final KvException withMessage(String message) {
+    newMessage = message;
     return this;
   }
 
   @Override
   public @Nullable String getMessage() {
-    return remoteMessage == null ? super.getMessage() : remoteMessage;
+    return newMessage == null ? super.getMessage() : newMessage;
   }
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LockBusyException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +23,13 @@ final class RequestOutage {
 
   private volatile @Nullable KvException failure;
 
-  /** The cause that reports an outage of the store; null if there is none. */
+  /** The cause that reports an outage of the store or an overloaded key; null if there is none. */
   static @Nullable KvException in(Throwable thrown) {
     Throwable cause = thrown;
     for (int depth = 0; cause != null && depth < DEEPEST_CAUSE; depth++) {
       if (cause instanceof TryLaterException
+          || cause instanceof WriteConflictException
+          || cause instanceof KeyLockedException
           || cause instanceof OutcomeUnknownException
           || cause instanceof StoreFailedException) {
         return (KvException) cause;

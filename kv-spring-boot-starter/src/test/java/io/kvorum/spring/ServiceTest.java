@@ -8,11 +8,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.ConflictKind;
+import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
@@ -186,6 +190,19 @@ class ServiceTest {
                             "\"voters\":[\"n1\",\"n2\"]",
                             "\"canStop\":false"));
         job.unlock();
+      }
+
+      for (ConflictException hotKey :
+          List.of(
+              new WriteConflictException(ConflictKind.WRITE, new byte[] {1}),
+              new KeyLockedException(new byte[] {1}))) {
+        shop.duringRequest =
+            () -> {
+              throw hotKey;
+            };
+        HttpResponse<String> overloaded = get(service, "/order");
+        assertThat(overloaded.statusCode()).isEqualTo(503);
+        assertThat(overloaded.headers().firstValue("Retry-After")).hasValue("1");
       }
 
       long before = node.kv().readTimestamp();

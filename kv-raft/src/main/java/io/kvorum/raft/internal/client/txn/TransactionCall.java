@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.client.txn;
 import io.kvorum.api.Commit;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
@@ -47,6 +48,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
   private volatile @Nullable Throwable lastThrown;
+  private volatile long bodyNanos; // of the last run, if its body has returned
   private volatile List<byte[]> expectedKeys = List.of();
 
   /**
@@ -112,9 +114,28 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
             error ->
                 CompletableFuture.failedFuture(
                     CompletionCause.of(error) instanceof KvException why
-                        ? withLastThrown(why)
+                        ? withLastThrown(namingTimeout(why))
                         : error))
         .whenComplete((last, error) -> end());
+  }
+
+  /* Says what has used up the call's time, if that was not the cluster. */
+  private KvException namingTimeout(KvException why) {
+    String timeout = "the transaction's timeout of " + deadline.timeoutNanos() / 1_000_000 + " ms";
+    if (why instanceof WriteConflictException || why instanceof KeyLockedException) {
+      return why.withMessage(timeout + " left no time for another run: " + why.getMessage());
+    }
+    if (why instanceof UnavailableException
+        && deadline.hasPassed()
+        && bodyNanos > deadline.timeoutNanos() / 2) {
+      return new UnavailableException(
+          timeout
+              + " has passed; its body took "
+              + bodyNanos / 1_000_000
+              + " ms. Nothing was written",
+          why);
+    }
+    return why;
   }
 
   /* The call ends although its last run was not confirmed. */
@@ -217,12 +238,14 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
       transaction.pinStoreReads();
     }
     lastThrown = null;
+    bodyNanos = 0;
     long begun = deadline.ticker().nanos();
     try {
       T result;
       try {
         turns.prepare(transaction);
         result = body.apply(transaction);
+        bodyNanos = deadline.ticker().nanos() - begun;
         turns.bodyReturned(transaction);
       } finally {
         transaction.end();

@@ -156,7 +156,7 @@ public final class Status {
   /** The exception that a status was made of. */
   public static RuntimeException exception(StatusProto status) {
     RuntimeException made = make(status, status.hasCause() ? exception(status.getCause()) : null);
-    return made instanceof KvException ours ? ours.withRemoteMessage(status.getMessage()) : made;
+    return made instanceof KvException ours ? ours.withMessage(status.getMessage()) : made;
   }
 
   private static RuntimeException make(StatusProto status, @Nullable RuntimeException cause) {

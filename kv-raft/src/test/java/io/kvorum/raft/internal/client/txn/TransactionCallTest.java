@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Routers;
 import io.kvorum.raft.internal.client.Router;
@@ -16,6 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TransactionCallTest {
 
   private static final byte[] KEY = {1};
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   @Test
   void aClientThatClosesRightAfterTheCommitWasSentReportsNoRefusal(@TempDir Path dir) {
@@ -50,6 +57,51 @@ final class TransactionCallTest {
       assertThat(runs).hasValue(2);
       assertThat(node.kv().get(KEY)).containsExactly(2);
     }
+  }
+
+  @Test
+  void aBodyThatUsesUpTheTimeoutIsNamed(@TempDir Path dir) {
+    try (KvNode node = KvNode.open(dir)) {
+      node.kv().put(KEY, KEY);
+      assertThatThrownBy(
+              () -> node.kv().withTimeout(TIMEOUT).transact(TransactionCallTest::outlast))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContainingAll("timeout of 2000 ms", "its body took")
+          .hasMessageNotContaining("leader");
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+    }
+  }
+
+  @Test
+  void aConflictAtTheEndOfTheTimeoutNamesItAndTheKey(@TempDir Path dir) {
+    try (KvNode node = KvNode.open(dir)) {
+      byte[] hot = "hot".getBytes(UTF_8);
+      node.kv().put(hot, KEY);
+      AtomicInteger runs = new AtomicInteger();
+      Function<Transaction, Boolean> losesOnce =
+          tx -> {
+            byte[] unused = tx.get(hot);
+            if (runs.incrementAndGet() > 1) {
+              return outlast(tx);
+            }
+            CompletableFuture.runAsync(() -> node.kv().put(hot, hot), t -> new Thread(t).start())
+                .join();
+            tx.put(hot, KEY);
+            return true;
+          };
+      assertThatThrownBy(() -> node.kv().withTimeout(TIMEOUT).transact(losesOnce))
+          .isInstanceOf(WriteConflictException.class)
+          .hasMessageContainingAll("timeout of 2000 ms", "\"hot\"");
+    }
+  }
+
+  private static boolean outlast(Transaction tx) {
+    tx.put(KEY, new byte[] {2});
+    long end = System.nanoTime() + TIMEOUT.toNanos();
+    while (System.nanoTime() - end <= 0) {
+      LockSupport.parkNanos(1_000_000);
+    }
+    return true;
   }
 
   /** Refuses questions about a run once a second commit is on its way. */
