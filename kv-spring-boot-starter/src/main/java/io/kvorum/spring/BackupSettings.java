@@ -3,25 +3,18 @@ package io.kvorum.spring;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.s3.S3Folder;
-import java.nio.file.FileSystems;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 
 /** The properties {@code kvorum.backup.*}. They are checked before the node starts. */
 final class BackupSettings implements AutoCloseable {
-
-  private static final Logger LOG = LoggerFactory.getLogger(BackupSettings.class);
 
   private static final List<String> OF_BUCKET =
       List.of(
@@ -40,56 +33,9 @@ final class BackupSettings implements AutoCloseable {
   private final @Nullable Duration olderThan;
   private final @Nullable Folder folder;
 
-  private record Folder(Path path, Runnable close) {
+  private record Folder(Path path, Runnable close) {}
 
-    /* A keeper creates its subfolder first. A new volume may have lost+found and hidden files. */
-    boolean holdsOtherFiles() {
-      if (!path.getFileSystem().equals(FileSystems.getDefault())) {
-        return false;
-      }
-      String[] names = path.toFile().list((dir, name) -> !name.matches("\\..*|lost\\+found"));
-      return names != null
-          && names.length > 0
-          && !Files.isDirectory(path.resolve("keeper"))
-          && !BackupFolder.holdsBackups(path);
-    }
-  }
-
-  /**
-   * A service lists {@code backup.folder} in {@code ignore-unknown} either so that release 0.3
-   * still starts, or because the name is its own. Missing backups do more harm than unwanted ones,
-   * so the property is ignored only if it cannot be meant for Kvorum.
-   */
-  static BackupSettings of(PropertyValues values) {
-    if (values.names().isClaimed("backup.folder")) {
-      try {
-        return listed(values.withClaimed());
-      } catch (InvalidArgumentException e) {
-        LOG.warn(
-            "Kvorum is starting without backups, because the backup settings are invalid:"
-                + " {}. To enable backups, correct the settings and remove backup.folder from"
-                + " kvorum.ignore-unknown",
-            e.getMessage());
-      }
-    }
-    return new BackupSettings(values);
-  }
-
-  private static BackupSettings listed(PropertyValues values) {
-    BackupSettings settings = new BackupSettings(values);
-    if (settings.folder != null) {
-      if (settings.folder.holdsOtherFiles()) {
-        throw refused("backup.folder", "holds files that are not Kvorum backups");
-      }
-      LOG.warn(
-          "Kvorum backups are enabled, because kvorum.backup.folder is set;"
-              + " kvorum.ignore-unknown does not disable them. If you do not want backups in"
-              + " that folder, remove or rename the property");
-    }
-    return settings;
-  }
-
-  private BackupSettings(PropertyValues values) {
+  BackupSettings(PropertyValues values) {
     every = Objects.requireNonNullElse(values.duration("backup.every"), Duration.ofDays(1));
     keep = values.of("backup.prune.keep", Integer.class, "whole numbers from 1");
     olderThan = values.duration("backup.prune.older-than");

@@ -75,7 +75,7 @@ public class KvorumAutoConfiguration {
     properties.describe(builder, binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
     ZoneSetting zone = new ZoneSetting(binding.values());
-    BackupSettings backups = BackupSettings.of(binding.values());
+    BackupSettings backups = new BackupSettings(binding.values());
     last.set(backups::close);
     backups.describe(builder);
     KvNode node = builder.start();

@@ -14,8 +14,6 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -30,7 +28,6 @@ import org.springframework.boot.context.properties.source.UnboundElementsSourceF
  */
 final class PropertyNames {
 
-  private static final Logger LOG = LoggerFactory.getLogger(PropertyNames.class);
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kvorum");
   private static final String IGNORED = "ignore-unknown";
 
@@ -44,42 +41,9 @@ final class PropertyNames {
           "tls.allow-admin",
           IGNORED);
 
-  /**
-   * Names that are newer than {@code ignore-unknown}. A service that lists one there has used it
-   * first, and keeps it. A new name belongs here, unless it protects data during an upgrade: an
-   * operator lists such a name only so that the older release starts.
-   */
-  private static final List<String> CLAIMABLE =
-      List.of(
-          "zone",
-          "local-reads",
-          "election-timeout.min",
-          "election-timeout.max",
-          "checkpoint.entries",
-          "checkpoint.size",
-          "in-flight.writes",
-          "in-flight.size",
-          "outcome-time-to-live",
-          "upload-time-to-live",
-          "backup.folder",
-          "backup.every",
-          "backup.prune.keep",
-          "backup.prune.older-than",
-          "backup.s3.endpoint",
-          "backup.s3.region",
-          "backup.s3.access-key",
-          "backup.s3.secret-key",
-          "backup.s3.ca",
-          "backup.s3.encryption-key",
-          "backup.s3.commit-interval",
-          "jobs.enabled",
-          "jobs.grace-period",
-          "session.save-mode",
-          "session.flush-mode");
-
   static final List<String> ALL =
       Stream.concat(
-              Stream.concat(LISTS.stream(), CLAIMABLE.stream()),
+              LISTS.stream(),
               Stream.of(
                   "enabled",
                   "client",
@@ -105,7 +69,32 @@ final class PropertyNames {
                   "sync-mode",
                   "lock-registry.time-to-live",
                   "shedlock.time-to-live",
-                  "session.enabled"))
+                  "session.enabled",
+                  "zone",
+                  "local-reads",
+                  "election-timeout.min",
+                  "election-timeout.max",
+                  "checkpoint.entries",
+                  "checkpoint.size",
+                  "in-flight.writes",
+                  "in-flight.size",
+                  "outcome-time-to-live",
+                  "upload-time-to-live",
+                  "backup.folder",
+                  "backup.every",
+                  "backup.prune.keep",
+                  "backup.prune.older-than",
+                  "backup.s3.endpoint",
+                  "backup.s3.region",
+                  "backup.s3.access-key",
+                  "backup.s3.secret-key",
+                  "backup.s3.ca",
+                  "backup.s3.encryption-key",
+                  "backup.s3.commit-interval",
+                  "jobs.enabled",
+                  "jobs.grace-period",
+                  "session.save-mode",
+                  "session.flush-mode"))
           .toList();
 
   /** Words of other products and of earlier releases, in their {@link #plain} form. */
@@ -143,24 +132,11 @@ final class PropertyNames {
   /** Names of the service's own, in their plain form. */
   private final Set<String> foreign = new HashSet<>();
 
-  private final List<String> claimed;
-
   PropertyNames(Binder binder, Iterable<ConfigurationPropertySource> sources) {
     this.sources = sources;
     binder
         .bind(full(IGNORED), Bindable.listOf(String.class))
         .ifBound(names -> names.forEach(name -> foreign.add(plain(name))));
-    claimed = CLAIMABLE.stream().filter(name -> foreign.contains(plain(name))).toList();
-    claimed.stream()
-        .filter(
-            name ->
-                !name.startsWith("backup.") || !isClaimed("backup.folder")) // see BackupSettings
-        .forEach(
-            name ->
-                LOG.warn(
-                    "Kvorum ignores the property {}, because it is listed in {}",
-                    full(name),
-                    full(IGNORED)));
     for (ConfigurationPropertySource source : sources) {
       all(source)
           .filter(ROOT::isAncestorOf)
@@ -171,11 +147,6 @@ final class PropertyNames {
 
   static ConfigurationPropertyName full(String name) {
     return ROOT.append(name);
-  }
-
-  /** Whether the service uses the name of this property for a setting of its own. */
-  boolean isClaimed(String name) {
-    return claimed.contains(name);
   }
 
   /** The names of a source below one name. */

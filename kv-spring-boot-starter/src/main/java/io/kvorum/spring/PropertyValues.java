@@ -43,7 +43,6 @@ final class PropertyValues {
   private final Binder binder;
   private final Iterable<ConfigurationPropertySource> sources;
   private final PropertyNames names;
-  private final Predicate<String> isWanted;
   private final Predicate<String> isRead;
 
   PropertyValues(
@@ -51,21 +50,7 @@ final class PropertyValues {
     this.binder = binder;
     this.sources = sources;
     this.names = new PropertyNames(binder, sources);
-    this.isWanted = isRead;
-    this.isRead = isRead.and(Predicate.not(names::isClaimed));
-  }
-
-  private PropertyValues(PropertyValues other) {
-    this.binder = other.binder;
-    this.sources = other.sources;
-    this.names = other.names;
-    this.isWanted = other.isWanted;
-    this.isRead = other.isWanted;
-  }
-
-  /** The same values, including those that {@code ignore-unknown} lists. */
-  PropertyValues withClaimed() {
-    return new PropertyValues(this);
+    this.isRead = isRead;
   }
 
   PropertyNames names() {

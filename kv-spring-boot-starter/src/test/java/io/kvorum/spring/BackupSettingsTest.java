@@ -71,32 +71,25 @@ class BackupSettingsTest {
         .anyMatch(span -> span.first() <= last.timestamp() && last.timestamp() <= span.last());
   }
 
-  @ParameterizedTest
-  @CsvSource({"backup.dir", "backup.folder"})
-  void aListedNameStaysTheServicesOwn(String name) {
-    Map<String, String> own =
-        Map.of(
-            "ignore-unknown", "backup.every," + name, name, "tape://7", "backup.every", "Sunday");
+  @Test
+  void anUnknownNameThatIsListedStaysTheServicesOwn() {
+    var own = Map.of("ignore-unknown", "backup.dir", "backup.dir", "tape://7");
     try (var context = PlainContext.start(dir.resolve("data"), "kvorum.", own)) {
       assertThat(context.getBean(KvNode.class).backupAge()).isEmpty();
     }
   }
 
-  @ParameterizedTest
-  @CsvSource({"lost+found, true", "invoices, false"})
-  void aListedFolderGetsBackupsUnlessItHoldsOtherFiles(String content, boolean isKept)
-      throws IOException {
+  @Test
+  void listingAKnownNameNeverTurnsBackupsOff() {
     Path folder = dir.resolve("backups");
-    Files.createDirectories(folder.resolve(content));
     var listed = Map.of("ignore-unknown", "backup.folder", "backup.folder", folder.toString());
-    for (int start = 0; start < 2; start++) {
-      try (var context = PlainContext.start(dir.resolve("data"), "kvorum.", listed)) {
-        assertThat(context.getBean(KvNode.class).backupAge().isPresent()).isEqualTo(isKept);
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .until(() -> BackupFolder.holdsBackups(folder) == isKept);
-      }
+    try (var context = PlainContext.start(dir.resolve("data"), "kvorum.", listed)) {
+      assertThat(context.getBean(KvNode.class).backupAge()).isPresent();
     }
+    var invalid = Map.of("ignore-unknown", "backup.folder", "backup.folder", "tape://7");
+    assertThatThrownBy(() -> PlainContext.start(dir.resolve("data"), "kvorum.", invalid).close())
+        .rootCause()
+        .hasMessageContaining("kvorum.backup.folder");
   }
 
   @Test
