@@ -9,6 +9,8 @@ import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Counter;
+import io.kvorum.api.ForwardingKv;
+import io.kvorum.api.ForwardingTransaction;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
@@ -44,6 +46,7 @@ import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.records.Job;
+import io.kvorum.records.Migration;
 import io.kvorum.records.Schedule;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
@@ -74,6 +77,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -123,6 +127,7 @@ final class LiveObjects implements AutoCloseable {
     change();
     addCallsOf("node", kv);
     addCallsOf("client", client.kv());
+    addWrappers(kv);
     addTypedObjects(kv);
     addStore(
         "RocksDB",
@@ -156,6 +161,15 @@ final class LiveObjects implements AutoCloseable {
         });
   }
 
+  private void addWrappers(ReplicatedKv kv) {
+    add("", ForwardingKv.class, () -> new Wrapper(kv));
+    subjects.add(
+        new Subject(
+            "",
+            ForwardingTransaction.class,
+            code -> inTransaction(kv, tx -> code.accept(new ForwardingTransaction(tx) {}))));
+  }
+
   private void addTypedObjects(ReplicatedKv kv) {
     add("", Codec.class, Codec::utf8);
     add("", KvMap.class, () -> map);
@@ -172,6 +186,7 @@ final class LiveObjects implements AutoCloseable {
     add("", BackgroundTask.class, () -> lease().runAsLeader("e", "c", PATIENCE, held -> {}));
     add("", Table.Builder.class, LiveObjects::tableBuilder);
     add("", Table.class, () -> table);
+    add("", Migration.class, () -> migration(row -> row, row -> row));
     add(
         "",
         WorkQueue.Builder.class,
@@ -262,6 +277,18 @@ final class LiveObjects implements AutoCloseable {
     return Table.builder("t", Row.class, "id", String.class).index("k", "city");
   }
 
+  /** The migration of a new table with one row. */
+  Migration migration(Function<Row, Row> forward, Function<Row, Row> backward) {
+    int number = numbers.incrementAndGet();
+    Table<String, Row> old =
+        Table.builder("old" + number, Row.class, "id", String.class).open(node.kv());
+    old.put(ROW);
+    return Table.builder("new" + number, Row.class, "id", String.class)
+        .migratedFrom(old, forward, backward)
+        .open(node.kv())
+        .migration();
+  }
+
   private KvorumClient connect() {
     return KvorumClient.builder()
         .seeds(cluster.address(node.id()))
@@ -326,6 +353,7 @@ final class LiveObjects implements AutoCloseable {
             new Ignoring(Flow.Subscription::cancel),
             newPath(),
             map,
+            table,
             node.kv())
         .filter(MethodType.methodType(type).wrap().returnType()::isInstance)
         .map(Object.class::cast)
@@ -376,6 +404,17 @@ final class LiveObjects implements AutoCloseable {
     stores.values().forEach(CheckpointableStore::close);
     client.close();
     cluster.close();
+  }
+
+  private static final class Wrapper extends ForwardingKv {
+    Wrapper(ReplicatedKv kv) {
+      super(kv);
+    }
+
+    @Override
+    protected ReplicatedKv wrap(ReplicatedKv view) {
+      return new Wrapper(view);
+    }
   }
 
   private record Ignoring(Consumer<Flow.Subscription> subscribed)

@@ -18,6 +18,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.raft.observe.NodeListener;
+import io.kvorum.records.Migration;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.store.rocks.db.FailStop;
@@ -78,6 +79,7 @@ final class ThrowingCallbacksTest {
       Set.of(
           "KvNode.Builder.listener",
           "KvNode.Builder.addresses",
+          "Table.Builder.migratedFrom",
           "TlsOptions.managers",
           "CheckpointableStore.onFailure",
           "RocksMvccStore.onFailure");
@@ -206,6 +208,25 @@ final class ThrowingCallbacksTest {
         .until(() -> mirror.timestamp() >= written || catchThrowable(mirror::size) != null);
     ApplicationCode.failureOf(() -> map.getAsync("k").thenRun(() -> {}).join());
     map.put("k", "v");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aMigrationWhoseMappingThrowsCanBeRolledBack(Thrown kind) {
+    for (boolean isForward : List.of(true, false)) {
+      Thrower thrower = new Thrower(kind);
+      @SuppressWarnings("unchecked")
+      var throwing = (Function<LiveObjects.Row, LiveObjects.Row>) thrower.as(Function.class);
+      Migration migration =
+          objects.migration(isForward ? throwing : row -> row, isForward ? row -> row : throwing);
+      assertThat(ApplicationCode.failureOf(migration::start)).isNotNull();
+      assertThat(thrower.hasThrown()).isTrue();
+      assertThat(migration.phase()).isEqualTo(Migration.Phase.COPYING);
+      migration.rollBack();
+      assertThat(migration.phase()).isEqualTo(Migration.Phase.DECLARED);
+      objects.assertServing();
+      thrower.assertThreadsSurvived();
+    }
   }
 
   @Test
