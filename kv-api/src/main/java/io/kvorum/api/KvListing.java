@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.PageLimit;
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
@@ -75,7 +76,7 @@ public final class KvListing<T> {
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, KeySelection keys) {
-    RangeReader reader = new RangeReader.OfStore(kv, DefaultRead.OPTIONS);
+    RangeReader reader = new RangeReader.OfStore(kv, ReadOnlyKv.optionsOf(kv, DefaultRead.OPTIONS));
     return new KvListing<>(kv, new MapOwner(kv), keys, false, reader, ItemPipeline.ENTRIES);
   }
 
@@ -190,7 +191,8 @@ public final class KvListing<T> {
   /** Reads with these options. No transaction checks such a read. */
   public KvListing<T> with(ReadOptions options) {
     Preconditions.notNull(options, "options");
-    return new KvListing<>(kv, owner, keys, reverse, new RangeReader.OfStore(kv, options), items);
+    RangeReader chosen = new RangeReader.OfStore(kv, ReadOnlyKv.optionsOf(kv, options));
+    return new KvListing<>(kv, owner, keys, reverse, chosen, items);
   }
 
   /**
@@ -345,6 +347,7 @@ public final class KvListing<T> {
    */
   public long removeAll() {
     checkNotGrouped("removeAll");
+    ReadOnlyKv.refuse(kv);
     RangeReader newest = reader;
     if (reader instanceof RangeReader.OfStore store) {
       if (store.options() instanceof ReadOptions.At) {

@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.MapPrefixes;
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.DefaultRead;
@@ -78,6 +79,17 @@ public final class KvMap<K, V> {
   }
 
   /**
+   * Returns a view of this map whose reads all have these options, such as those of a {@link
+   * KvSnapshot}. A view of one timestamp refuses other options. Writes, transactions, mirrors and
+   * feeds of the view throw {@link UnsupportedOperationException}.
+   *
+   * @since 0.11
+   */
+  public KvMap<K, V> with(ReadOptions options) {
+    return new KvMap<>(new ReadOnlyKv(kv, options), format);
+  }
+
+  /**
    * Opens a copy of this map in memory that follows the store. Returns when the copy is complete; a
    * million entries take seconds.
    *
@@ -88,6 +100,7 @@ public final class KvMap<K, V> {
    */
   public KvMirror<K, V> mirror(int limit, Duration timeout) {
     Preconditions.notNull(timeout, "timeout");
+    ReadOnlyKv.refuse(kv);
     KvMirror<K, V> mirror = new KvMirror<>(this, limit);
     try {
       mirror.await(0, timeout);
@@ -105,6 +118,7 @@ public final class KvMap<K, V> {
    */
   public BackgroundTask feed(FeedHandler<K, V> handler) {
     Preconditions.notNull(handler, "handler");
+    ReadOnlyKv.refuse(kv);
     return RetryLoop.start("kvorum-feed-" + prefix(), kv(), new MapFeed<>(kv(), format, handler));
   }
 
@@ -230,6 +244,7 @@ public final class KvMap<K, V> {
    */
   public Commit putAll(Map<? extends K, ? extends V> entries) {
     Preconditions.notNull(entries, "entries");
+    ReadOnlyKv.refuse(kv);
     List<Mutation> mutations = new ArrayList<>(entries.size());
     entries.forEach(
         (key, value) -> mutations.add(new Mutation.Put(format.key(key), format.value(value), 0)));
@@ -370,6 +385,7 @@ public final class KvMap<K, V> {
    *     lies within the prefix
    */
   public Commit clear() {
+    ReadOnlyKv.refuse(kv);
     MapPrefixes.checkRemovable(kv, format.prefix());
     return kv.deletePrefix(format.prefix());
   }
@@ -388,6 +404,7 @@ public final class KvMap<K, V> {
    * @since 0.6
    */
   public long rewriteAll() {
+    ReadOnlyKv.refuse(kv);
     return new MapRewrite<>(kv, format).run();
   }
 

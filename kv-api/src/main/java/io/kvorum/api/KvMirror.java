@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
@@ -69,6 +70,7 @@ import org.slf4j.LoggerFactory;
 public final class KvMirror<K, V> implements AutoCloseable {
 
   private static final Duration PROGRESS = Duration.ofMillis(500);
+  private static final Duration QUICK_LOAD = Duration.ofMillis(250);
   private static final long PAUSE_MILLIS = 250;
   private static final long FAILED_PAUSE_MILLIS = 1_000;
   private static final long FULL_PAUSE_MILLIS = 10_000;
@@ -129,6 +131,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private boolean mustLoad = true;
   private @Nullable Watch watch;
   private @Nullable Question question;
+  private Runnable release = () -> {}; // of the last load's timestamp, which the watch needs too
   private MirrorThreads threads;
   private boolean isClosed;
 
@@ -303,6 +306,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     if (open != null && open.timestamp() <= now) {
       freshAt = open.asked();
       question = null;
+      release.run();
     }
     mutex.signalAll();
   }
@@ -369,7 +373,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    */
   public void moveTo(KvMap<K, V> other) {
     StackReserve.check();
-    Preconditions.notNull(other, "other");
+    ReadOnlyKv.refuse(Preconditions.notNull(other, "other").kv());
     if (!other.format().range().equals(map.format().range())) {
       throw new InvalidArgumentException(
           "cannot switch the mirror to a map with a different prefix; pass a map with the"
@@ -401,6 +405,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   private void cancelWatch() {
+    release.run();
     if (watch != null) {
       watch.cancel();
       watch = null;
@@ -452,6 +457,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
     HostTime begun = HostTime.now();
     long loadedTs = from.kv().readTimestamp(from.format().range(), ReadOptions.linearizable());
+    Runnable hold = StoreInternals.of(from.kv()).holdIfSlow(from.format().range(), loadedTs);
     try (MvccCursor cursor =
         CallCursor.of(
             from.kv().openCursor(from.format().range(), false, ReadOptions.at(loadedTs)))) {
@@ -467,8 +473,17 @@ public final class KvMirror<K, V> implements AutoCloseable {
               return mirrored(from, key, at);
             });
       }
+    } catch (RuntimeException | Error e) {
+      hold.run();
+      throw e;
     }
     try (var held = mutex.hold()) {
+      if (watch != next || HostTime.now().maxNanosSince(begun) < QUICK_LOAD.toNanos()) {
+        hold.run();
+      } else {
+        release = hold; // until the copy has reached the answer to a later question
+        question = null;
+      }
       mustLoad = false;
       freshAt = begun;
       trouble = null;
@@ -594,6 +609,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
           return;
         }
         watch = null;
+        release.run();
         trouble = why;
         mustLoad |= why instanceof ReadTimestampCompactedException;
         if (!(why instanceof KvException known)) {

@@ -16,6 +16,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
@@ -139,6 +140,7 @@ public final class Table<K, R extends Record> {
 
   private final Opening<Opened<K, R>> opening;
   private final @Nullable Transaction transaction;
+  private final @Nullable ReadOptions view;
 
   /** Shared with the {@link RowStore}, which may not exist yet when a migration is declared. */
   private final Map<String, Supplier<TwinRows<?, ?>>> twins;
@@ -146,10 +148,12 @@ public final class Table<K, R extends Record> {
   private Table(
       Opening<Opened<K, R>> opening,
       Map<String, Supplier<TwinRows<?, ?>>> twins,
-      @Nullable Transaction transaction) {
+      @Nullable Transaction transaction,
+      @Nullable ReadOptions view) {
     this.opening = opening;
     this.twins = twins;
     this.transaction = transaction;
+    this.view = view;
   }
 
   /**
@@ -173,11 +177,22 @@ public final class Table<K, R extends Record> {
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
   public Table<K, R> in(Transaction transaction) {
-    TransactionMap<K, R> unused = opened().rows.in(transaction);
+    TransactionMap<K, R> unused = rows().in(transaction);
     if (opening.isRecent()) {
       opened().store.schema.requireCurrent(transaction);
     }
-    return new Table<>(opening, twins, transaction);
+    return new Table<>(opening, twins, transaction, null);
+  }
+
+  /**
+   * Returns a view of this table whose reads all have these options, see {@link KvMap#with}. No
+   * transaction checks these reads.
+   *
+   * @since 0.11
+   */
+  public Table<K, R> with(ReadOptions options) {
+    KvMap<K, R> unused = rows().with(options);
+    return new Table<>(opening, twins, null, options);
   }
 
   /** Returns the row with this key; null if there is none. */
@@ -186,7 +201,7 @@ public final class Table<K, R extends Record> {
         null,
         () ->
             transaction == null
-                ? opened().rows.get(key)
+                ? rows().get(key)
                 : reading(transaction, Collections.singleton(key)).get(key),
         Objects::nonNull);
   }
@@ -195,7 +210,7 @@ public final class Table<K, R extends Record> {
   public @Nullable R get(K key, ReadOptions options) {
     return read(
         Preconditions.notNull(options, "options"),
-        () -> opened().rows.get(key, options),
+        () -> rows().get(key, options),
         Objects::nonNull);
   }
 
@@ -203,10 +218,7 @@ public final class Table<K, R extends Record> {
   public Map<K, R> getAll(Collection<? extends K> keys) {
     return read(
         null,
-        () ->
-            transaction == null
-                ? opened().rows.getAll(keys)
-                : reading(transaction, keys).getAll(keys),
+        () -> transaction == null ? rows().getAll(keys) : reading(transaction, keys).getAll(keys),
         rows -> rows.size() == keys.size());
   }
 
@@ -219,7 +231,7 @@ public final class Table<K, R extends Record> {
   public Map<K, R> getAll(Collection<? extends K> keys, ReadOptions options) {
     return read(
         Preconditions.notNull(options, "options"),
-        () -> opened().rows.getAll(keys, options),
+        () -> rows().getAll(keys, options),
         rows -> rows.size() == keys.size());
   }
 
@@ -229,14 +241,14 @@ public final class Table<K, R extends Record> {
         null,
         () ->
             transaction == null
-                ? opened().rows.getEntry(key)
+                ? rows().getEntry(key)
                 : reading(transaction, Collections.singleton(key)).getEntry(key),
         row -> row != null && row.isReadable());
   }
 
   /** Returns the rows in the order of their primary keys. */
   public KvListing<KvEntry<K, R>> entries() {
-    return bound(opened().rows.entries());
+    return bound(rows().entries());
   }
 
   /**
@@ -253,8 +265,7 @@ public final class Table<K, R extends Record> {
    */
   public KvListing<KvEntry<K, R>> entriesBy(String index) {
     return bound(
-        opened()
-            .rows
+        rows()
             .entriesBy(
                 IndexLookup.of(opened().store, declared(index), opened().codec, transaction)));
   }
@@ -381,17 +392,13 @@ public final class Table<K, R extends Record> {
   public Optional<Instant> expiryOf(K key) {
     return read(
         null,
-        () ->
-            transaction == null
-                ? opened().rows.expiryOf(key)
-                : opened().rows.in(transaction).expiryOf(key),
+        () -> transaction == null ? rows().expiryOf(key) : rows().in(transaction).expiryOf(key),
         any -> false);
   }
 
   /** Starts a feed of the committed changes to the rows, see {@link KvMap#feed}. */
   public BackgroundTask feed(FeedHandler<K, R> handler) {
-    return opened()
-        .rows
+    return rows()
         .feed(new ReadCheck(opened().store).guard(Preconditions.notNull(handler, "handler")));
   }
 
@@ -424,6 +431,7 @@ public final class Table<K, R extends Record> {
       throw new IllegalStateException(
           "a backfill makes its own transactions; call it on the table, not on in(tx)");
     }
+    refuseView();
     TypedRows<R> rows = opened().typed();
     BiConsumer<Transaction, KeyValue> onRow =
         (tx, row) ->
@@ -438,6 +446,7 @@ public final class Table<K, R extends Record> {
    * @since 0.11
    */
   public Migration migration() {
+    refuseView();
     Migration migration = opened().migration;
     if (migration == null || transaction != null) {
       throw new IllegalStateException(
@@ -454,6 +463,7 @@ public final class Table<K, R extends Record> {
    * @return false if there is no such index
    */
   public boolean dropIndex(String index) {
+    refuseView();
     return new IndexBuilder(opened().store).drop(Arguments.name(index), any -> true);
   }
 
@@ -474,9 +484,20 @@ public final class Table<K, R extends Record> {
     return opening.get();
   }
 
+  private KvMap<K, R> rows() {
+    return view == null ? opened().rows : opened().rows.with(view);
+  }
+
+  private void refuseView() {
+    if (view != null) {
+      throw ReadOnlyKv.refusal();
+    }
+  }
+
   private <T extends @Nullable Object> T read(
       @Nullable ReadOptions options, Supplier<T> read, Predicate<T> isFound) {
-    return new ReadCheck(opened().store).byKey(transaction, options, read, isFound);
+    return new ReadCheck(opened().store)
+        .byKey(transaction, options == null ? view : options, read, isFound);
   }
 
   private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
@@ -517,7 +538,7 @@ public final class Table<K, R extends Record> {
     if (Preconditions.notNull(wanted, "keys").size() <= PREFETCHED_ROWS) {
       opened().store.prefetch.rows(tx, () -> wanted.stream().map(opened().keys::encode));
     }
-    return opened().rows.in(tx);
+    return rows().in(tx);
   }
 
   private boolean ifPresent(K key, Consumer<RowWrite> action) {
@@ -532,6 +553,7 @@ public final class Table<K, R extends Record> {
   }
 
   private <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
+    refuseView();
     return transaction == null ? opened().store.kv.transact(body) : body.apply(transaction);
   }
 
@@ -701,7 +723,7 @@ public final class Table<K, R extends Record> {
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
       Map<String, Supplier<TwinRows<?, ?>>> twins = new ConcurrentHashMap<>();
-      return new Table<>(Opening.done(open(kv, wait, twins)), twins, null);
+      return new Table<>(Opening.done(open(kv, wait, twins)), twins, null, null);
     }
 
     private Opened<K, R> open(
@@ -751,7 +773,7 @@ public final class Table<K, R extends Record> {
               return Objects.requireNonNull(ofOld.get(name)).get();
             });
       }
-      return new Table<>(opening, twins, null);
+      return new Table<>(opening, twins, null, null);
     }
 
     private Opened<K, R> register(

@@ -8,9 +8,11 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.records.internal.Arguments;
@@ -176,6 +178,17 @@ public final class WorkQueue<J extends Record> {
   public WorkQueue<J> in(Transaction transaction) {
     TransactionMap<String, byte[]> unused = store.payloads.in(transaction);
     return new WorkQueue<>(this, headers, transaction);
+  }
+
+  /**
+   * Returns a view of this queue whose reads all have these options, see {@link
+   * io.kvorum.api.KvMap#with}. In a view of one timestamp, that timestamp decides the age, and
+   * which jobs are still delayed.
+   *
+   * @since 0.11
+   */
+  public WorkQueue<J> with(ReadOptions options) {
+    return new WorkQueue<>(store.with(options), type, opening, orderingKey);
   }
 
   /**
@@ -350,6 +363,7 @@ public final class WorkQueue<J extends Record> {
     StackReserve.check();
     Preconditions.between(threads, 1, MAX_THREADS, "threads");
     Preconditions.notNull(handler, "handler");
+    ReadOnlyKv.refuse(store.kv);
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
     return new Workers(store, threads, attempt -> Job.run(store, hook, attempt, payloads, handler));
   }

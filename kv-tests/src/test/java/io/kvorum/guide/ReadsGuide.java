@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvPage;
+import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
@@ -40,6 +41,19 @@ final class ReadsGuide {
   /** The price that a commit has replaced. Throws once the retention has passed. */
   @Nullable Long before(String item, long commitTs) {
     return prices().get(item, ReadOptions.at(commitTs - 1));
+  }
+
+  // guide ends
+
+  // guide: snapshot
+  /** The value of the stock. All reads see one state, however long they take. */
+  long valueOf(KvMap<String, Long> stock) {
+    try (KvSnapshot snapshot = kv.snapshot()) {
+      KvMap<String, Long> prices = prices().with(snapshot.options());
+      return stock.with(snapshot.options()).stream()
+          .mapToLong(item -> item.getValue() * prices.getOrDefault(item.getKey(), 0L))
+          .sum();
+    }
   }
 
   // guide ends

@@ -6,14 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
+import io.kvorum.records.Table;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.TestClock;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -56,5 +61,41 @@ class ReadsGuideTest {
         .isInstanceOf(ReadTimestampCompactedException.class);
     assertThat(second.page(token).items()).hasSize(20);
     assertThat(second.total()).isEqualTo(72);
+  }
+
+  @Test
+  @KvorumTest
+  void aSnapshotOutlastsTheRetention(ReplicatedKv kv, TestClock clock) {
+    ReadsGuide guide = new ReadsGuide(kv);
+    KvMap<String, Long> stock = kv.map("stock/", Codec.utf8(), Codec.int64());
+    stock.put("tea", 2L);
+    guide.prices().put("tea", 3L);
+    try (KvSnapshot snapshot = kv.snapshot()) {
+      guide.prices().put("tea", 4L);
+      clock.advance(Duration.ofHours(1));
+      assertThat(guide.prices().get("tea", snapshot.options())).isEqualTo(3);
+    }
+    assertThat(guide.valueOf(stock)).isEqualTo(8);
+  }
+
+  record Entry(long id, long cents) {}
+
+  @Test
+  @KvorumTest
+  void aReportCoversTablesAndCounters(ReplicatedKv kv) {
+    Table<Long, Entry> entries = Table.builder("entries", Entry.class, "id", Long.class).open(kv);
+    entries.insertAll(List.of(new Entry(1, 30), new Entry(2, 12)));
+    kv.counter("revenue").add(40);
+
+    // guide: report
+    long difference;
+    try (KvSnapshot snapshot = kv.snapshot()) {
+      ReadOptions then = snapshot.options();
+      long booked =
+          entries.with(then).entries().stream().mapToLong(e -> e.getValue().cents()).sum();
+      difference = booked - kv.counter("revenue").get(then);
+    }
+    // guide ends
+    assertThat(difference).isEqualTo(2);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.time.Duration;
@@ -35,8 +36,14 @@ public interface StoreInternals extends ReadCounts {
   /** Makes a write that does no harm beside the body of a transaction, even if that runs again. */
   long besideBody(LongSupplier write);
 
-  /** Keeps a timestamp readable until the result is run, which may happen more than once. */
+  /** Keeps a timestamp readable until the result is run, once or more often. */
   Runnable hold(long timestamp);
+
+  /**
+   * As {@link #hold}, for the keys of a range. It does not wait, and sends nothing if the result is
+   * run soon. Only the reads tell whether it has worked.
+   */
+  Runnable holdIfSlow(KeyRange range, long timestamp);
 
   /** How many groups held keys at a timestamp. */
   int groupsAt(long timestamp);

@@ -10,6 +10,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
@@ -29,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,7 @@ public final class RunningMember implements KeySpace {
   private final @Nullable String group;
   private final boolean isFirst;
   private final int maxValueBytes;
+  private final List<Runnable> holds = new CopyOnWriteArrayList<>();
   private @Nullable CommandStore store; // guarded by this
   private volatile ReadOptions scans = ReadOptions.linearizable();
 
@@ -126,9 +129,15 @@ public final class RunningMember implements KeySpace {
     return Math.min(moment, newest);
   }
 
-  /** From now on {@link #forEach} shows the state of this timestamp. */
-  public void scanAt(long ts) {
-    scans = ReadOptions.at(ts);
+  /** Keeps a range readable at a timestamp until this is closed; returns the options to read it. */
+  public ReadOptions hold(KeyRange range, long ts) {
+    holds.add(StoreInternals.of(kv()).holdIfSlow(range, ts));
+    return ReadOptions.at(ts);
+  }
+
+  /** From now on {@link #forEach} shows the state of this timestamp, however long it takes. */
+  public void scanAt(KeyRange range, long ts) {
+    scans = hold(range, ts);
   }
 
   /* If the named group is part of a sharded store, another group may hold the schema. */
@@ -210,6 +219,7 @@ public final class RunningMember implements KeySpace {
 
   @Override
   public void close() {
+    holds.forEach(Runnable::run);
     cluster.close();
   }
 }

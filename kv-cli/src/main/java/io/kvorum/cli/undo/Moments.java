@@ -3,7 +3,6 @@ package io.kvorum.cli.undo;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
@@ -84,7 +83,7 @@ final class Moments implements AutoCloseable {
   /** The state at the end of the mistake. The history comes first: backups lag behind. */
   State after(long moment) throws IOException {
     long ts = cluster.timestampOf(range, moment);
-    State state = State.of(kv, ReadOptions.at(ts));
+    State state = State.of(kv, cluster.hold(range, ts));
     String lack = " is before the cluster was created or restored";
     if (Lineage.of(cluster.records()).histories().stream()
         .noneMatch(history -> history.isFoundedAfter(ts))) {

@@ -5,7 +5,7 @@
  * <p>The command is a three-way merge. {@code Comparison} walks over the state before the mistake,
  * the state after it if the user names that, and the present state. Each {@code State} comes from
  * the cluster's history or from backups. The changes go into a {@code PlanFile}, so memory is
- * bounded, and the retention may pass while the user reads the preview. {@code PlanWriter} then
+ * bounded. A state of the history is held as a snapshot until the command ends. {@code PlanWriter}
  * makes each change only if its key is still as the comparison has seen it.
  *
  * <p>The command keeps no state between runs. A key that was brought back compares as unchanged, so

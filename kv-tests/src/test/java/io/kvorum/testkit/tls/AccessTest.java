@@ -14,6 +14,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
+import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
@@ -143,6 +144,10 @@ class AccessTest {
         mirror.await(writer.kv().guardedBy(lock).put(KEY, KEY).timestamp(), PATIENCE);
       }
       assertThat(reader.kv().get(KEY)).isEqualTo(KEY);
+      try (KvSnapshot snapshot = reader.kv().snapshot()) {
+        assertThat(n1.statistics().oldestSnapshot().orElseThrow().timestamp())
+            .isEqualTo(snapshot.timestamp());
+      }
       assertThatThrownBy(() -> reader.kv().delete(KEY))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining(REFUSED);

@@ -2,6 +2,7 @@
 package io.kvorum.cli.transfer.entries;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.cli.data.Forms;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
@@ -94,15 +95,19 @@ public final class ExportCommand implements Callable<Integer> {
 
   private KeySpace open(KeyRange keys) {
     OptionalLong past = moment.timestamp();
-    if (past.isEmpty()) {
-      return keySpace.toRead();
-    }
-    RunningMember member = keySpace.toRunning("an export of a past moment");
+    KeySpace from =
+        past.isEmpty() ? keySpace.toRead() : keySpace.toRunning("an export of a past moment");
     try {
-      member.scanAt(member.timestampOf(keys, past.getAsLong()));
-      return member;
+      if (from instanceof RunningMember member) {
+        member.scanAt(
+            keys,
+            past.isEmpty()
+                ? member.kv().readTimestamp(keys, ReadOptions.linearizable())
+                : member.timestampOf(keys, past.getAsLong()));
+      }
+      return from;
     } catch (RuntimeException e) {
-      member.close();
+      from.close();
       throw e;
     }
   }

@@ -49,17 +49,22 @@ record ClientInternals(
   @Override
   public Runnable hold(long timestamp) {
     return HeldSnapshot.open(
-        () -> groups(timestamp), timestamp, router.scheduler(), client.deadline());
+        () -> groups(KeyRange.all(), timestamp), timestamp, router.scheduler(), client.deadline());
+  }
+
+  @Override
+  public Runnable holdIfSlow(KeyRange range, long timestamp) {
+    return HeldSnapshot.openSoon(() -> groups(range, timestamp), timestamp, router.scheduler());
   }
 
   @Override
   public int groupsAt(long timestamp) {
     long unused = client.readTimestamp(); // brings the routes up to date
-    return groups(timestamp).size();
+    return groups(KeyRange.all(), timestamp).size();
   }
 
-  private List<GroupClient> groups(long timestamp) {
-    return router.routes().current().pieces(KeyRange.all(), ReadOptions.at(timestamp)).stream()
+  private List<GroupClient> groups(KeyRange range, long timestamp) {
+    return router.routes().current().pieces(range, ReadOptions.at(timestamp)).stream()
         .map(piece -> piece.target().access())
         .distinct()
         .toList();

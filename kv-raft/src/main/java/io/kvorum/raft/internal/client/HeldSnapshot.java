@@ -29,6 +29,7 @@ public final class HeldSnapshot {
   private final HoldProto hold;
   private final long opened;
   private final AtomicBoolean isClosed = new AtomicBoolean();
+  private volatile boolean isSent;
 
   private HeldSnapshot(Supplier<List<GroupClient>> groups, long timestamp, Scheduler scheduler) {
     this.groups = groups;
@@ -52,6 +53,14 @@ public final class HeldSnapshot {
     return new HeldSnapshot(groups, timestamp, scheduler).open(deadline);
   }
 
+  /** As {@link #open}, but the hold begins a little later, well within the shortest retention. */
+  static Runnable openSoon(
+      Supplier<List<GroupClient>> groups, long timestamp, Scheduler scheduler) {
+    HeldSnapshot snapshot = new HeldSnapshot(groups, timestamp, scheduler);
+    scheduler.later(SnapshotHolds.RENEWAL.toNanos() / 4, snapshot::renew);
+    return snapshot::close;
+  }
+
   private Runnable open(Deadline deadline) {
     try {
       Object unused = KvClient.await(send(hold, deadline), deadline);
@@ -64,6 +73,7 @@ public final class HeldSnapshot {
   }
 
   private CompletableFuture<?> send(HoldProto message, Deadline deadline) {
+    isSent = true;
     return CompletableFuture.completedFuture(message)
         .thenCompose(
             same ->
@@ -102,7 +112,7 @@ public final class HeldSnapshot {
   }
 
   private void close() {
-    if (!isClosed.getAndSet(true)) {
+    if (!isClosed.getAndSet(true) && isSent) {
       end();
     }
   }

@@ -18,6 +18,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
@@ -78,7 +79,7 @@ public final class JobReader {
   /** Reads through a transaction or, without one, the newest state. */
   public static JobReader of(QueueStore queue, @Nullable Transaction tx) {
     return tx == null
-        ? snapshot(queue, DefaultRead.OPTIONS)
+        ? snapshot(queue, ReadOnlyKv.optionsOf(queue.kv, DefaultRead.OPTIONS))
         : new JobReader(queue, tx::getAll, tx::scan, null);
   }
 

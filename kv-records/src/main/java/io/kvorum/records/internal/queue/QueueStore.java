@@ -11,16 +11,20 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.ProcessName;
+import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.listing.ListingOwner;
+import io.kvorum.api.internal.time.Timestamps;
 import io.kvorum.records.internal.JobFailure;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Schema;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -177,6 +181,24 @@ public final class QueueStore {
     return Stream.of(COUNT + JOB, WORKER, OCCURRENCE)
         .map(path -> KeyRange.prefix((name + "/" + path).getBytes(UTF_8)))
         .anyMatch(keys -> !tx.scan(keys, 1).isEmpty());
+  }
+
+  /** This queue for reads with these options. At a timestamp, its clock stands there. */
+  public QueueStore with(ReadOptions options) {
+    InstantSource clock =
+        options instanceof ReadOptions.At at
+            ? InstantSource.fixed(Instant.ofEpochMilli(at.timestamp() >>> Timestamps.LOGICAL_BITS))
+            : settings.clock();
+    return new QueueStore(
+        new ReadOnlyKv(kv, options),
+        name,
+        new QueueSettings(
+            settings.maxAttempts(),
+            settings.firstBackoff(),
+            settings.maxBackoff(),
+            settings.lease(),
+            settings.timeout(),
+            clock));
   }
 
   public long nowMillis() {
