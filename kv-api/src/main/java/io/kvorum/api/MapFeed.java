@@ -166,6 +166,7 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
                       : null,
               Spliterator.ORDERED);
       handler.reload(StreamSupport.stream(entries, false), timestamp);
+      while (advanceReload(cursor)) {} // the entries that the handler has skipped expire too
     }
     position = timestamp;
     mustReload = false;

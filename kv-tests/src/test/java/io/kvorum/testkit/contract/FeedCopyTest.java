@@ -44,7 +44,7 @@ final class FeedCopyTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  private static final class Copy implements FeedHandler<String, String> {
+  private static class Copy implements FeedHandler<String, String> {
     final Map<String, String> entries = new ConcurrentHashMap<>();
     final AtomicInteger reloads = new AtomicInteger();
     volatile long position;
@@ -102,6 +102,31 @@ final class FeedCopyTest {
 
     assertThat(copy.entries.size()).isEqualTo(10);
     assertThat(copy.reloads).hasValue(1);
+  }
+
+  @Test
+  @KvorumTest(keepSnapshots = true)
+  void anExpiryArrivesAlsoIfTheReloadHasIgnoredItsEntries(ReplicatedKv kv, TestClock clock) {
+    map(kv).put("tea", "10", Duration.ofHours(1));
+    Copy cache =
+        new Copy() {
+          @Override
+          public void reload(Stream<MapChange<String, String>> all, long at) {
+            super.reload(Stream.empty(), at);
+          }
+        };
+    try (BackgroundTask unused = map(kv).feed(cache)) {
+      await().atMost(PATIENCE).until(() -> cache.position > 0);
+      cache.entries.put("tea", "10");
+      map(kv).put("milk", "2");
+      await().atMost(PATIENCE).until(() -> cache.entries.containsKey("milk"));
+      clock.advance(Duration.ofHours(2));
+      map(kv).put("rice", "3");
+      await().atMost(PATIENCE).until(() -> cache.entries.containsKey("rice"));
+    }
+
+    assertThat(cache.entries).containsOnlyKeys("milk", "rice");
+    assertThat(cache.reloads).hasValue(1);
   }
 
   @ParameterizedTest
