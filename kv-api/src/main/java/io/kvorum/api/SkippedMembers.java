@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static java.util.stream.IntStream.range;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -23,9 +25,16 @@ import org.jspecify.annotations.Nullable;
 /** Carries the members of a stored JSON value that its codec skips over into an edited value. */
 final class SkippedMembers {
 
-  /** The names that the codec writes at one place. The elements of a list share the list's. */
+  /**
+   * The names that the codec writes at one place. The elements of a list share the list's, unless
+   * the codec has evidently kept their order: each of them may have another type.
+   */
   private record Shape(Map<Object, Shape> members) {
-    Shape add(Object tree) {
+    static Shape of(Object tree) {
+      return new Shape(new HashMap<>()).add(tree);
+    }
+
+    private Shape add(Object tree) {
       if (tree instanceof Map<?, ?> object) {
         object.forEach(
             (name, value) ->
@@ -36,17 +45,28 @@ final class SkippedMembers {
       return this;
     }
 
-    /** A copy of a tree without some of the members that this shape lacks. */
-    Object strip(Object tree, Predicate<Object> isDropped) {
+    /**
+     * A copy of a tree without some of the members that this shape lacks.
+     *
+     * @param known the tree as the codec writes it; null if that is uncertain
+     */
+    Object strip(Object tree, @Nullable Object known, Predicate<Object> isDropped) {
       if (tree instanceof List<?> elements) {
-        return elements.stream().map(element -> strip(element, isDropped)).toList();
+        if (known instanceof List<?> own
+            && own.size() == elements.size()
+            && range(0, own.size()).allMatch(at -> isPartOf(own.get(at), elements.get(at)))) {
+          return range(0, own.size())
+              .mapToObj(at -> of(own.get(at)).strip(elements.get(at), own.get(at), isDropped))
+              .toList();
+        }
+        return elements.stream().map(element -> strip(element, null, isDropped)).toList();
       } else if (tree instanceof Map<?, ?> object) {
         Map<Object, Object> rest = new LinkedHashMap<>();
         object.forEach(
             (name, value) -> {
-              Shape known = members.get(name);
-              if (known != null) {
-                rest.put(name, known.strip(value, isDropped));
+              Shape inner = members.get(name);
+              if (inner != null) {
+                rest.put(name, inner.strip(value, member(known, name), isDropped));
               } else if (value.equals("null") || !isDropped.test(name)) {
                 rest.put(name, value);
               }
@@ -83,12 +103,12 @@ final class SkippedMembers {
     if (before == null || known == null || after == null) {
       return edited;
     }
-    Shape shape = new Shape(new HashMap<>()).add(known);
+    Shape shape = Shape.of(known);
     Set<Object> names = new HashSet<>();
-    Object read = shape.strip(before, name -> names.add(name) || names.contains(name));
+    Object read = shape.strip(before, known, name -> names.add(name) || names.contains(name));
     if (!names.isEmpty() && !readsAs(read, stored)) {
-      names.removeIf(name -> !readsAs(shape.strip(before, name::equals), stored));
-      read = shape.strip(before, names::contains);
+      names.removeIf(name -> !readsAs(shape.strip(before, known, name::equals), stored));
+      read = shape.strip(before, known, names::contains);
     }
     if (names.isEmpty()) {
       return edited;
@@ -122,7 +142,7 @@ final class SkippedMembers {
       all.forEach(
           (name, value) -> {
             Object part = ((Map<?, ?>) read).get(name);
-            Object written = known instanceof Map<?, ?> members ? members.get(name) : null;
+            Object written = member(known, name);
             if (part == null) {
               merged.putIfAbsent(name, value);
             } else {
@@ -165,6 +185,10 @@ final class SkippedMembers {
     List<Integer> all = new LinkedList<>();
     elements.forEach(element -> all.add(all.size()));
     return all;
+  }
+
+  private static @Nullable Object member(@Nullable Object tree, Object name) {
+    return tree instanceof Map<?, ?> members ? members.get(name) : null;
   }
 
   private static boolean isPartOf(Object part, @Nullable Object whole) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.api.Codec;
@@ -141,6 +143,32 @@ final class UnknownMembersTest {
     User user = JSON.readValue(edited.replace('\'', '"'), User.class);
     users.compute("a", (key, old) -> user);
     assertThat(stored()).isEqualTo(after);
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = Card.class, name = "card"),
+    @JsonSubTypes.Type(value = Bank.class, name = "bank")
+  })
+  interface Means {}
+
+  record Card(int number) implements Means {}
+
+  record Bank(String holder) implements Means {}
+
+  record Wallet(int cents, List<Means> means) {}
+
+  @Test
+  void aMemberIsKeptThatOnlyAnotherTypeInItsListKnows() {
+    String means = "[{'kind':'card','number':1,'holder':'Ann'},{'kind':'bank','holder':'Bo'}]";
+    store("{'cents':1,'means':" + means + "}");
+    Codec<Wallet> old =
+        Codec.of(JSON::writeValueAsBytes, bytes -> JSON.readValue(bytes, Wallet.class));
+
+    kv.map("users/", Codec.utf8(), old)
+        .compute("a", (key, wallet) -> new Wallet(2, Objects.requireNonNull(wallet).means()));
+
+    assertThat(stored()).isEqualTo("{'cents':2,'means':" + means + "}");
   }
 
   @Test
