@@ -241,6 +241,24 @@ class MigrationTest {
   }
 
   @Test
+  void aTwinTakesOverATimeToLiveThatItsTransactionHasSet() {
+    app.migration().start();
+
+    atomically(
+        kv,
+        tx -> {
+          app.members.in(tx).put(member(1), Duration.ofHours(1));
+          app.members.in(tx).update(1L, old -> new Member(1, "new@", old.name(), old.phone()));
+        });
+
+    assertThat(expireAt("t/row/new@")).isEqualTo(expireAt("m/row/0000000000000000001"));
+  }
+
+  private long expireAt(String key) {
+    return kv.transact(tx -> tx.expireAt(bytes(key)));
+  }
+
+  @Test
   void tablesThatDifferAreNotCompleted() {
     app.members.putAll(List.of(member(1), member(2), member(3)));
     app.migration().start();

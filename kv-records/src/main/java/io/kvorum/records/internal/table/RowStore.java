@@ -49,17 +49,24 @@ import org.slf4j.LoggerFactory;
 public final class RowStore {
   private static final Logger LOG = LoggerFactory.getLogger(RowStore.class);
 
-  /** What a write does to the expiry of a row. A null time to live means never. */
-  public record Expiry(boolean isKept, @Nullable Duration timeToLive, long timestamp) {
-    public static final Expiry KEPT = new Expiry(true, null, 0);
-    public static final Expiry NEVER = at(0);
+  /**
+   * What a write does to the expiry of a row.
+   *
+   * @param owner the key whose expiry the row takes over
+   * @param timestamp counts if nothing else is set; 0 for never
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Expiry(
+      boolean isKept, byte @Nullable [] owner, @Nullable Duration timeToLive, long timestamp) {
+    public static final Expiry KEPT = new Expiry(true, null, null, 0);
+    public static final Expiry NEVER = new Expiry(false, null, null, 0);
 
-    public static Expiry at(long timestamp) {
-      return new Expiry(false, null, timestamp);
+    static Expiry of(byte[] owner) {
+      return new Expiry(false, owner, null, 0);
     }
 
     public static Expiry after(Duration timeToLive) {
-      return new Expiry(false, Preconditions.notNull(timeToLive, "timeToLive"), 0);
+      return new Expiry(false, null, Preconditions.notNull(timeToLive, "timeToLive"), 0);
     }
   }
 

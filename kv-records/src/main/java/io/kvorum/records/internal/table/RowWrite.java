@@ -105,7 +105,9 @@ public final class RowWrite {
         old != null
             && !expiry.isKept()
             && !schema.indexes.isEmpty()
-            && (expiry.timeToLive() != null || tx.expireAt(key) != expiry.timestamp());
+            && (expiry.timeToLive() != null
+                || expiry.owner() != null
+                || tx.expireAt(key) != expiry.timestamp());
     RowChange change = new RowChange(schema.row, key, primaryKey, old, tree, isExpiryChanged);
     List<RowChange.Entries> changes = new ArrayList<>();
     schema.indexes.values().forEach(index -> changes.add(change.in(index)));
@@ -219,8 +221,8 @@ public final class RowWrite {
       table.rawRows.in(tx).compute(primaryKey, (same, old) -> value);
     } else if (expiry.timeToLive() == null) {
       table.rawRows.in(tx).put(primaryKey, value);
-      if (expiry.timestamp() != 0) {
-        tx.put(key, value, expiry.timestamp());
+      if (expiry.owner() != null || expiry.timestamp() != 0) {
+        put(key, value, expiry);
       }
     } else {
       table.rawRows.in(tx).put(primaryKey, value, expiry.timeToLive());
@@ -228,12 +230,17 @@ public final class RowWrite {
   }
 
   private void put(Index.Entry entry, Expiry expiry) {
-    if (expiry.isKept()) {
-      tx.putWithExpiryOf(entry.key(), primaryKey, key);
+    put(entry.key(), primaryKey, expiry);
+  }
+
+  private void put(byte[] to, byte[] value, Expiry expiry) {
+    byte[] owner = expiry.isKept() ? key : expiry.owner();
+    if (owner != null) {
+      tx.putWithExpiryOf(to, value, owner);
     } else if (expiry.timeToLive() == null) {
-      tx.put(entry.key(), primaryKey, expiry.timestamp());
+      tx.put(to, value, expiry.timestamp());
     } else {
-      tx.put(entry.key(), primaryKey, expiry.timeToLive());
+      tx.put(to, value, expiry.timeToLive());
     }
   }
 

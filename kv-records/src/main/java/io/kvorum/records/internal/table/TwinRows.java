@@ -125,7 +125,7 @@ public final class TwinRows<A, B> {
       Runnable then) {
     byte[] newKey = row == null ? null : to.keyOf(row);
     boolean stays = twin != null && Arrays.equals(twin.key(), newKey);
-    Expiry before = Expiry.at(tx.expireAt(from.store().rowKey(key)));
+    Expiry before = Expiry.of(from.store().rowKey(key));
     Map<String, Object> unknownFields = twin == null ? null : twin.tree();
     List<Runnable> undo = new ArrayList<>();
     try {

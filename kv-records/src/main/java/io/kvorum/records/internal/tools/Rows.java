@@ -356,7 +356,7 @@ public final class Rows {
       RowStore.Expiry expiry =
           given == null
               ? RowStore.Expiry.KEPT
-              : new RowStore.Expiry(false, given.timeToLive(), given.timestamp());
+              : new RowStore.Expiry(false, null, given.timeToLive(), given.timestamp());
       if (row.write(
           (shape, old) ->
               asNew != null && old == null && shape.equals(schema.row)
