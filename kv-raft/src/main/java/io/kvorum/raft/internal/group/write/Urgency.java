@@ -7,8 +7,9 @@ import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Recognises the commands that nothing may hold up: short commands that let time pass, or end a
- * transaction of several groups. Other callers wait for these commands, and they are idempotent.
+ * Recognises the commands that nothing may hold up: short commands that let time pass, raise the
+ * feature level, or end a transaction of several groups. Other callers wait for these commands, and
+ * they are idempotent.
  */
 final class Urgency {
 
@@ -35,6 +36,8 @@ final class Urgency {
 
   static boolean isUrgent(Request request) {
     return request instanceof Request.Clock
+        || request instanceof Request.BeginHistory
+        || request instanceof Request.RaiseLevel
         || request instanceof Request.Commit
         || request instanceof Request.Abort
         || request instanceof Request.Settled;

@@ -201,6 +201,6 @@ final class MemberSide {
       raise.add(new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server)));
     }
     raise.add(new Request.RaiseLevel(to));
-    return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
+    return submitter.urgent(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
   }
 }
