@@ -41,7 +41,7 @@ public final class Backups implements Archivable, AutoCloseable {
   private final Set<LogArchiver> open = ConcurrentHashMap.newKeySet();
   private final Set<LogArchiver> alone = ConcurrentHashMap.newKeySet(); // begun by the user
   private final RestorableNote note;
-  private volatile @Nullable Instant restorable; // written under this
+  private volatile @Nullable Instant restorable; // written under mutex
   private volatile @Nullable Instant firstKept; // likewise
   private volatile long oldestTs;
 

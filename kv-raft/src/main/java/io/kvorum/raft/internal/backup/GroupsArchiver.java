@@ -306,7 +306,6 @@ public final class GroupsArchiver {
     findOmitted(point);
     progress.step();
     try {
-
       RestorePoints.add(folder, point, omitted, scheduler);
     } finally {
       progress.pause();

@@ -318,7 +318,7 @@ public final class ClusterMonitor implements AdditionalGroups {
     return nodes.stream().filter(view::hasAnswered).count() > nodes.size() / 2;
   }
 
-  /* An operator takes the next host away when this node is ready.  */
+  /* An operator takes the next host away when this node is ready. */
   private boolean isRepairing(ClusterView view) {
     Layout layout = view.layout(view.catalog().groups().keySet());
     return !view.catalog().content().getPaused()

@@ -314,7 +314,7 @@ public final class ClusterView {
         .orElse(placed(name).getVotersMap());
   }
 
-  /* This node's own log may name the voters of long ago.  */
+  /* This node's own log may name the voters of long ago. */
   private Map<String, String> findFirstVoters() {
     String source = leader(Layout.FIRST, members.keySet()).orElse(own.getId());
 
@@ -325,7 +325,7 @@ public final class ClusterView {
     return catalog.content().getGroupsOrDefault(name, PlacementProto.Group.getDefaultInstance());
   }
 
-  /* A deposed leader may not know it yet.  */
+  /* A deposed leader may not know it yet. */
   private Optional<String> leader(String group, Set<String> nodes) {
     return nodes.stream()
         .filter(node -> replica(node, group).getLeads())
@@ -333,7 +333,7 @@ public final class ClusterView {
         .filter(node -> !isDeposed(group, replica(node, group)));
   }
 
-  /*  A replica may have failed before it has told anyone its term. */
+  /* A replica may have failed before it has told anyone its term. */
   private boolean isDeposed(String group, ReplicaStatusProto leader) {
     return leader.getVotersMap().keySet().stream()
         .map(voter -> replica(voter, group))
@@ -435,7 +435,6 @@ public final class ClusterView {
       return statuses.containsKey(node)
           && !status(node).containsGroups(group.name())
           && !group.voters().contains(node);
-
     } else if (replica(leader, group.name()).getEarlierVotersList().contains(node)) {
       return false; // a change of the members may still need it
     }

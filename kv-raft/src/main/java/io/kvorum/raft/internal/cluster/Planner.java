@@ -30,7 +30,6 @@ final class Planner {
 
   Planner(Scheduler scheduler, Sharding sharding, ClusterMonitor monitor) {
     this.scheduler = scheduler;
-
     this.sharding = sharding;
     this.monitor = monitor;
   }

@@ -217,7 +217,6 @@ public record LogFile(Path path, LogPosition begin) {
 
     private Writer(LogFile file, long bytes, FileAppender end) {
       this.file = file;
-
       this.bytes = bytes;
       this.end = end;
     }

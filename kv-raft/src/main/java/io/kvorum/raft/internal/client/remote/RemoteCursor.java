@@ -133,7 +133,6 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
                 UnavailableException::new));
         return;
       } catch (KvException | InvalidArgumentException e) {
-
         unpin(); // a page may be lost with its answer
       }
     }

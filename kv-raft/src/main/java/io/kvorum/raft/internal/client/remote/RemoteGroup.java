@@ -619,11 +619,6 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     level.awaitReport(deadline);
   }
 
-  /** See {@link #awaitReport}. */
-  public void awaitLevel(Deadline deadline) {
-    awaitReport(deadline);
-  }
-
   /** Ends the sessions of its writes, which would otherwise expire. Bounded. */
   public void endSessions() {
     submitter.sessions().close(lifecycle::refusal, SESSIONS_END);

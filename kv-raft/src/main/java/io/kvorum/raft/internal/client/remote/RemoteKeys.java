@@ -109,7 +109,6 @@ final class RemoteKeys {
     }
     ResultProto page = members.await(CallProto.Builder::setGet, read, deadline);
     long unused = members.reached(page.getTimestamp());
-
     return page;
   }
 

@@ -43,7 +43,6 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
   public static GroupWrites.@Nullable Submitted makeReady(
       GroupWrites writes, OpenTransaction open, Deadline deadline) {
     try {
-
       if (open.hasManyReads()) {
         open.fitReads(InterpreterLimits.MANY_READ_RANGES, deadline);
       }

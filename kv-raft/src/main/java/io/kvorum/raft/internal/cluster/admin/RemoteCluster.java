@@ -105,7 +105,7 @@ public final class RemoteCluster implements AutoCloseable {
   private final ClientContext context;
   private final Observation observation;
 
-  // written under this
+  // written under mutex
   private final Map<String, RemoteGroup> additional = new ConcurrentHashMap<>();
   private volatile @Nullable RemoteGroup first;
   private volatile @Nullable CatalogRoutes routes;

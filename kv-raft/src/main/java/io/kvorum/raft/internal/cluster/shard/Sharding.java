@@ -191,7 +191,6 @@ public final class Sharding {
   private void poll() {
     boolean unused = firstRoutes.isSharded(0);
     if (catalog.load().isPresent()) {
-
       migrations.poll();
     }
   }
@@ -318,7 +317,6 @@ public final class Sharding {
   }
 
   private long lastOfFirstAlone(Deadline deadline) {
-
     // The log of an idle group stands still.
     Reply unused =
         Waiting.until(

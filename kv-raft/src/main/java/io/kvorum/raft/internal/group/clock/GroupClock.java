@@ -42,7 +42,7 @@ public final class GroupClock {
    */
   private final SkippedTime skipped;
 
-  /* Written under this, by every comparison. */
+  /* Written under mutex, by every comparison. */
   private volatile Reading agreed;
 
   /** Where the log was when the log was found ahead of the clocks; null while it is not. */

@@ -92,7 +92,6 @@ public final class Identities {
       return Optional.empty();
     }
     members.askOthers();
-
     return Optional.of(
         "the holder of "
             + sender

@@ -94,9 +94,8 @@ final class OtherMembers implements Peers {
     return false;
   }
 
-  /* Empty if there was no answer.  */
+  /* Empty if there was no answer. */
   private Map<String, String> membersIn(Response<PeerAnswer.Members> response) {
-
     Map<String, String> others =
         response.answer().map(PeerAnswer.Members::addresses).orElseGet(TreeMap::new);
     others.remove(self);

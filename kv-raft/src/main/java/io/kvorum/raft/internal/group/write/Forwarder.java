@@ -236,7 +236,6 @@ final class Forwarder {
   private void tell(List<Attempt> sent, PeerAnswer answer, @Nullable Throwable error) {
     if (error != null) {
       sent.forEach(attempt -> attempt.failed(CompletionCause.of(error)));
-
     } else {
       List<Response<PeerAnswer.Applied>> each = PeerAnswer.Answers.toEach(sent.size(), answer);
       for (int i = 0; i < sent.size(); i++) {

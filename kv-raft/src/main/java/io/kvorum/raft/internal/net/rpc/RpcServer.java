@@ -69,7 +69,6 @@ public final class RpcServer {
 
   /** Answers an encoded request, for any transport. The future never fails. */
   public static CompletableFuture<ByteString> answer(ByteString message, Connection connection) {
-
     try {
       return handle(Wire.decodeRequest(message), connection).thenApply(Wire::encode);
     } catch (IOException | InvalidArgumentException e) {

@@ -55,7 +55,6 @@ public final class OperatorCalls implements AutoCloseable {
       Supplier<Map<String, String>> status,
       Executor threads,
       Scheduler scheduler) {
-
     this.backups = backups;
     this.relocation = relocation;
     this.status = status;

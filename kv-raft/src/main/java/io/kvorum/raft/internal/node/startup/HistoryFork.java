@@ -158,7 +158,6 @@ public final class HistoryFork {
             ? List.of(new Request.Clock(momentTs), fork)
             : List.of(fork));
     ends.forEach(end -> entries.add(List.of(end)));
-
     append(store, termAbove(store, now), entries);
   }
 

@@ -54,7 +54,6 @@ public final class SettledBatches {
   }
 
   private static void send(Shard coordinator, List<TransactionId> ids) {
-
     Object unused =
         LockResolver.urgently(
             coordinator.access(),
