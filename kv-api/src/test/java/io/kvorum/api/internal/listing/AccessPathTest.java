@@ -51,8 +51,6 @@ class AccessPathTest {
   private static final Map<String, Case> DOCUMENTED =
       Map.of(
           "`filter`", new Case(INDEX, true, Report.BEST),
-          "left to a scan", new Case(INDEX, Report.CANNOT_COUNT),
-          "the member", new Case(INDEX, Report.CANNOT_COUNT),
           "expiring rows", new Case(INDEX, EXPIRING),
           "`ReadOptions.at`", new Case(INDEX, TORN),
           "without its row", new Case(index(-1, true), Report.BEST),
