@@ -68,7 +68,7 @@ class EarlyClientTest {
     nodes.stopAll();
     KvNode.Builder restored = nodes.described(1).dataDir(dir.resolve("restored"));
     restored.restore(backups);
-    refuses(restored);
+    refuses(nodes.start(restored));
   }
 
   @Test
@@ -76,11 +76,21 @@ class EarlyClientTest {
     nodes.stopAll();
     KvNode.Builder anew = nodes.described(1).dataDir(dir.resolve("anew"));
     anew.init();
-    refuses(anew);
+    refuses(nodes.start(anew));
   }
 
-  private void refuses(KvNode.Builder other) {
-    KvNode node = nodes.start(other);
+  @Test
+  void refusesANewOneThatItHasMetWithoutAHistory() {
+    nodes.stopAll();
+    NodeBuilder anew = ((NodeBuilder) nodes.described(1)).route(route);
+    KvNode node = nodes.start(anew.dataDir(dir.resolve("anew")).group(nodes.members(1)));
+    FaultyRoute.letTimePass(node);
+    assertThat(client.kv().get(KEY)).isNull();
+    route.withoutHistory = false;
+    refuses(node);
+  }
+
+  private void refuses(KvNode node) {
     await().atMost(PATIENCE).until(() -> node.featureLevel() >= Request.HISTORY_LEVEL);
     node.kv().put(KEY, bytes("of another history"));
     ReplicatedKv kv = client.kv().withTimeout(Duration.ofMillis(500));

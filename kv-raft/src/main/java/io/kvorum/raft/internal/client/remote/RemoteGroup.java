@@ -67,7 +67,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -99,9 +98,6 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final LargeReads large;
   private final GroupReads reads;
   private final GroupOutcomes outcomes;
-
-  /** The connection over which each node's report was last accepted. */
-  private final Map<String, Object> checked = new ConcurrentHashMap<>();
 
   /**
    * Connects in the background.
@@ -186,15 +182,10 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /*
    * A node refuses a request of another history. While the client knows no history to name, it
-   * checks the node behind each new connection instead.
+   * checks the node before each request instead: the node may have begun one.
    */
   private CompletableFuture<PeerAnswer> askChecked(String member, PeerRequest request) {
-    if (cluster == null
-        || cluster.history() != null
-        || links
-            .connectionTo(member)
-            .filter(open -> open.equals(checked.get(member)))
-            .isPresent()) {
+    if (cluster == null || cluster.history() != null) {
       return links.ask(member, request);
     }
     return check(cluster, member)
@@ -212,13 +203,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   private CompletableFuture<Void> check(KnownCluster known, String node) {
-    return known
-        .check(links, node)
-        .thenAccept(
-            report -> {
-              routes().note(report);
-              links.connectionTo(node).ifPresent(open -> checked.put(node, open));
-            });
+    return known.check(links, node).thenAccept(routes()::note);
   }
 
   /* The nodes that may have a replica. */

@@ -221,13 +221,6 @@ final class PeerLink {
     }
   }
 
-  /** See {@link PeerLinks#connectionTo}. */
-  Optional<Object> openConnection() {
-    synchronized (lock) {
-      return Optional.ofNullable(current);
-    }
-  }
-
   /** Whether it is a connection to this address. */
   boolean isTo(String other) {
     return address.equals(other);

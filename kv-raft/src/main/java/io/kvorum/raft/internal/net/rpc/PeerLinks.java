@@ -5,7 +5,6 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -219,14 +218,6 @@ public final class PeerLinks implements Peers, AutoCloseable {
               "cannot send the request: " + peer + " is not a peer of this replica", null));
     }
     return link.ask(history.get(), group, request);
-  }
-
-  /**
-   * An object that stays the same for the life of the connection to a peer; empty without a
-   * connection.
-   */
-  public Optional<Object> connectionTo(String peer) {
-    return Optional.ofNullable(links.get(peer)).flatMap(PeerLink::openConnection);
   }
 
   /**
