@@ -87,7 +87,7 @@ interface BackEnd extends AutoCloseable {
 
     @Override
     public ExtensibleLockProvider provider() {
-      KvorumLockProvider provider = new KvorumLockProvider(group.kv(), LIFE);
+      KvorumLockProvider provider = new KvorumLockProvider(group.kv());
       closes.add(provider::close);
       return provider;
     }

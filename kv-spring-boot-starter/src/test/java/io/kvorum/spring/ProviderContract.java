@@ -31,13 +31,11 @@ abstract class ProviderContract {
   private static final Duration BRIEF = Duration.ofMillis(50);
   private static final Duration LONG = Duration.ofMinutes(5);
 
-  private final BackEnd store;
   private final ExtensibleLockProvider provider;
   private final ExtensibleLockProvider other;
   private final String name = UUID.randomUUID().toString();
 
   ProviderContract(BackEnd store) {
-    this.store = store;
     this.provider = store.provider();
     this.other = store.provider();
   }
@@ -108,7 +106,7 @@ abstract class ProviderContract {
     awaitFree(other);
     assertThat(other.lock(job(LONG, Duration.ZERO))).isPresent();
     late.unlock();
-    assertThat(isFree(provider)).isEqualTo(store.differs(false, true));
+    assertThat(isFree(provider)).isFalse();
   }
 
   @Test

@@ -221,7 +221,8 @@ class PemFilesTest {
         Map.of(
             "kvorum.tls.cert", certificate.toString(),
             "kvorum.tls.key", key.toString(),
-            "kvorum.tls.ca", authorities.toString());
+            "kvorum.tls.ca", authorities.toString(),
+            "kvorum.tls.allow-join", "127.0.0.1");
     Function<String, String> properties = given::get;
     // javadoc: TlsProperties
     TlsProperties.read("kvorum.tls.", properties).ifPresent(replica::tls);
