@@ -396,10 +396,11 @@ public final class WorkQueue<J extends Record> {
    * Reads the depth and age of the queue. The cost does not grow with the depth.
    *
    * <p>In the body of a transaction the commit checks this read, so it conflicts with every job
-   * that is added or finished meanwhile. It does not show the transaction's own jobs.
+   * that is added or finished meanwhile. Call it on {@link #in} there, which shows the
+   * transaction's own jobs too.
    */
   public Statistics statistics() {
-    return new Statistics(gauges.read(JobReader.of(store, null)));
+    return new Statistics(gauges.read(JobReader.of(store, transaction)));
   }
 
   /**

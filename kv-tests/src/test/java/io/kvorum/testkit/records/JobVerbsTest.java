@@ -125,6 +125,30 @@ class JobVerbsTest {
   }
 
   @Test
+  void statisticsInATransactionShowItsOwnJobsAndLeaveNoTrace() {
+    String old = queue.enqueue(ANY);
+    advance(HOUR);
+
+    assertThatThrownBy(
+            () ->
+                atomically(
+                    kv,
+                    tx -> {
+                      queue.in(tx).enqueue(ANY);
+                      assertThat(queue.in(tx).statistics().depth()).isEqualTo(2);
+                      assertThat(queue.in(tx).cancel(old)).isTrue();
+                      advance(HOUR);
+                      queue.in(tx).enqueue(ANY);
+                      assertThat(queue.in(tx).statistics().age()).isEqualTo(HOUR);
+                      throw new ArithmeticException();
+                    }))
+        .isInstanceOf(ArithmeticException.class);
+    queue.enqueue(ANY);
+
+    assertThat(queue.statistics().age()).isEqualTo(HOUR.multipliedBy(2));
+  }
+
+  @Test
   void anyIdMakesOneJobWhileThatJobExists() throws Exception {
     Set<String> ids =
         new TreeSet<>(

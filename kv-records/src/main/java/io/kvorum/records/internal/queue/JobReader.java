@@ -94,6 +94,11 @@ public final class JobReader {
         at);
   }
 
+  /** Whether all that it shows is committed. */
+  boolean isSnapshot() {
+    return at != null;
+  }
+
   public Optional<JobEntry> find(String jobId) {
     return Optional.ofNullable(locate(JobIds.encode(jobId)))
         .map(job -> describe(List.of(job), queue.nowMillis()).get(0));

@@ -74,8 +74,10 @@ public final class QueueGauges {
             .mapToLong(each -> RecurringJobs.Progress.parse(each.value()).nextMillis())
             .reduce(now, Math::min);
     oldest = Math.min(oldest, occurrence);
-    Collections.fill(last.subList(0, widest + 1), new Search(now, oldest));
-    searches = last;
+    if (snapshot.isSnapshot()) {
+      Collections.fill(last.subList(0, widest + 1), new Search(now, oldest));
+      searches = last;
+    }
     return new Reading(
         depth,
         sum(snapshot, DEAD),
