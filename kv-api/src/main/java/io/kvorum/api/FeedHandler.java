@@ -48,8 +48,8 @@ public interface FeedHandler<K, V> {
    * store's retention, a restore, or a return to snapshots of its disks. If the replacement is not
    * atomic, store position 0 first.
    *
-   * @param entries one snapshot in key order, without removals; valid during this call only.
-   *     Consume it within the retention, or another reload follows
+   * @param entries one snapshot in key order, without removals; valid during this call only. The
+   *     store keeps its old versions meanwhile, as for a {@link KvSnapshot}
    */
   void reload(Stream<MapChange<K, V>> entries, long position) throws Exception;
 

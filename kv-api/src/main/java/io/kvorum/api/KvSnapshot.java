@@ -10,6 +10,15 @@ package io.kvorum.api;
  * has been open for longer than the retention when a disk is nearly full. Once its versions are
  * gone, a read throws {@link ReadTimestampCompactedException}; it never sees another state.
  *
+ * <pre>{@code
+ * long kinds;
+ * long sold;
+ * try (KvSnapshot snapshot = kv.snapshot()) {
+ *   kinds = stock.with(snapshot.options()).size(); // of a map, table or queue
+ *   sold = kv.counter("sold").get(snapshot.options()); // from the same state
+ * }
+ * }</pre>
+ *
  * @since 0.11
  */
 public final class KvSnapshot implements AutoCloseable {

@@ -4,6 +4,7 @@ package io.kvorum.api;
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.internal.RetryLoop;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.listing.UnsplitItems;
 import io.kvorum.api.internal.range.CallCursor;
 import java.nio.ByteBuffer;
@@ -14,11 +15,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Spliterator;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. An expiry is no commit, so no watch tells it. The handler has the map as of
  * its position, so a scan at that timestamp finds the expiries to come, and the events keep them
  * current. Each is delivered no later than the first position at or above it.
+ *
+ * A scan may outlast the retention, so it holds its timestamp. The hold lasts while the watch gains
+ * on the commits that were made meanwhile.
  */
 
 /**
@@ -34,6 +39,9 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
   /** A handler hears of mere progress only after this many timestamps. */
   private static final long QUIET_SPAN = 10_000L << LOGICAL_BITS;
 
+  /** Half of the shortest retention. */
+  private static final long CAUGHT_UP_SPAN = 500L << LOGICAL_BITS;
+
   private final ReplicatedKv kv;
   private final MapFormat<K, V> format;
   private final FeedHandler<K, V> handler;
@@ -46,6 +54,13 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
 
   private Expiries expiries = new Expiries(EXPIRY_BYTES);
 
+  private @Nullable Runnable hold;
+
+  /** The newest timestamp at the last look, and how far the watch was behind it. */
+  private long goal;
+
+  private long lag;
+
   MapFeed(ReplicatedKv kv, MapFormat<K, V> format, FeedHandler<K, V> handler) {
     this.kv = kv;
     this.format = format;
@@ -54,35 +69,39 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
 
   @Override
   public void run(RetryLoop loop) throws Exception {
+    try {
+      follow(loop);
+    } finally {
+      release();
+    }
+  }
+
+  private void follow(RetryLoop loop) throws Exception {
     long stored = handler.position();
     long newest = newest();
     // A position ahead of the store is of commits that the store has lost.
-    boolean isAtReload =
-        stored == 0 || mustReload || (stored > newest && stored > kv.readTimestamp());
-    if (isAtReload) {
+    if (stored == 0 || mustReload || (stored > newest && stored > kv.readTimestamp())) {
       reload(newest);
     } else if (stored != position) {
       findExpiries(stored, new Expiries(EXPIRY_BYTES));
     }
     try (FeedInbox inbox = new FeedInbox()) {
       kv.watch(format.range(), position, PROGRESS).subscribe(inbox);
+      releaseIfCaughtUp(position);
       while (loop.isRunning()) {
         Object signal = inbox.poll(IDLE);
         if (signal instanceof Throwable error) {
           mustReload = error instanceof ReadTimestampCompactedException;
-          if (isAtReload && error instanceof ReadTimestampCompactedException gap) {
-            throw outlasted(gap);
-          }
           throw error instanceof Exception known
               ? known
               : new KvException("the watch failed", error);
         } else if (signal instanceof CommitEvent event) {
           deliver(event);
           inbox.handled(event);
+          releaseIfCaughtUp(event.commitTs());
         } else { // a watch is silent in an outage, too
           long unused = newest();
         }
-        isAtReload = false;
         loop.succeeded();
       }
     }
@@ -161,18 +180,41 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
       Spliterator<MapChange<K, V>> entries =
           new UnsplitItems<>(
               () ->
-                  advanceReload(cursor)
+                  advance(cursor)
                       ? MapChange.write(format, cursor.entry(), cursor.expireAt())
                       : null,
               Spliterator.ORDERED);
       handler.reload(StreamSupport.stream(entries, false), timestamp);
-      while (advanceReload(cursor)) {} // the entries that the handler has skipped expire too
+      while (advance(cursor)) {} // the entries that the handler has skipped expire too
     }
     position = timestamp;
     mustReload = false;
   }
 
+  private void releaseIfCaughtUp(long watched) {
+    if (hold != null && watched >= goal) {
+      long before = lag;
+      goal = newest();
+      lag = goal - watched;
+      if (lag < CAUGHT_UP_SPAN || lag >= before) {
+        release();
+      }
+    }
+  }
+
+  private void release() {
+    if (hold != null) {
+      hold.run();
+      hold = null;
+    }
+  }
+
   private MvccCursor open(long timestamp) {
+    if (hold == null) {
+      hold = StoreInternals.of(kv).holdIfSlow(format.range(), timestamp);
+    }
+    goal = timestamp;
+    lag = Long.MAX_VALUE;
     return CallCursor.of(kv.openCursor(format.range(), ReadOptions.at(timestamp)));
   }
 
@@ -183,24 +225,5 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
       expiries.set(cursor.key(), cursor.expireAt());
     }
     return hasNext;
-  }
-
-  private boolean advanceReload(MvccCursor cursor) {
-    try {
-      return advance(cursor);
-    } catch (ReadTimestampCompactedException e) {
-      throw outlasted(e);
-    }
-  }
-
-  private static KvException outlasted(ReadTimestampCompactedException gap) {
-    KvException named =
-        new ReadTimestampCompactedException(
-            "the feed's reload has outlasted the retention, and starts again. If this repeats,"
-                + " raise the nodes' setting retention above the time of a reload, or make the"
-                + " reload faster. To copy a table, use Table.backfill",
-            gap.oldestReadable());
-    named.initCause(gap);
-    return named;
   }
 }

@@ -94,6 +94,39 @@ final class UndoFromBackupsTest {
   }
 
   @Test
+  void theMomentIsHeldWhileTheCommandRunsAndTheStatusSaysSo() throws IOException {
+    Duration retention = Duration.ofSeconds(10);
+    try (KvNode node = builder().retention(retention).start()) {
+      ReplicatedKv kv = node.kv();
+      assertThat(Run.of("status", "--at", address).out()).contains("oldest_snapshot: none");
+      kv.putStream(bytes("m/large"), LARGE.stream());
+      long before = kv.delete(bytes("m/large")).timestamp() - 1;
+      Runnable hesitation =
+          () -> {
+            await()
+                .during(retention.plusSeconds(5))
+                .atMost(PATIENCE)
+                .until(() -> kv.put(bytes("other"), bytes("1")) != null);
+            assertThat(kv.exists(bytes("m/large"), ReadOptions.at(before))).isTrue();
+            assertThat(Run.of("status", "--at", address).out())
+                .containsPattern("oldest_snapshot: of 20.*, open for \\d+ s on .+");
+          };
+
+      Run run =
+          Run.answering(
+              "yes\n",
+              hesitation,
+              "undo",
+              "--at=" + address,
+              "--prefix=m/",
+              "--timestamp=" + before);
+
+      assertThat(run.code()).as(run.err()).isZero();
+      assertLarge(kv, "m/large");
+    }
+  }
+
+  @Test
   void anAnnouncementWhoseLeaseHasEndedIsNeitherExportedNorBroughtBack() throws Exception {
     String moment;
     try (KvNode node = builder().start()) {

@@ -31,7 +31,10 @@ final class WrapperRules {
 
   @ArchTest
   void noCodeTestsTheClassOfAStoreOrTransaction(JavaClasses product) {
-    assertThat(breaches(product)).containsOnly("GuardedKv tests for GuardedKv");
+    assertThat(breaches(product))
+        .containsOnly(
+            "GuardedKv tests for GuardedKv",
+            "ReadOnlyKv tests for ReadOnlyKv"); // no application gets one, so none wraps it
   }
 
   @ArchTest

@@ -76,6 +76,16 @@ class ReadsGuideTest {
       assertThat(guide.prices().get("tea", snapshot.options())).isEqualTo(3);
     }
     assertThat(guide.valueOf(stock)).isEqualTo(8);
+
+    // javadoc: KvSnapshot
+    long kinds;
+    long sold;
+    try (KvSnapshot snapshot = kv.snapshot()) {
+      kinds = stock.with(snapshot.options()).size(); // of a map, table or queue
+      sold = kv.counter("sold").get(snapshot.options()); // from the same state
+    }
+    // javadoc ends
+    assertThat(List.of(kinds, sold)).containsExactly(1L, 0L);
   }
 
   record Entry(long id, long cents) {}

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Counter;
+import io.kvorum.api.ForwardingKv;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -97,6 +98,7 @@ class AsyncMethodsTest {
                 .stream()
                 .map(JavaClass::reflect)
                 .filter(type -> Modifier.isPublic(type.getModifiers()))
+                .filter(type -> type != ForwardingKv.class) // each guarded store is one
                 .flatMap(type -> Stream.of(type.getDeclaredMethods()))
                 .filter(method -> Modifier.isPublic(method.getModifiers()))
                 .filter(

@@ -9,15 +9,16 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.MapChange;
-import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.simulation.Simulated;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A feed blames its reload for a gap only if the reload has caused it. */
 @Tag("slow")
@@ -31,8 +32,8 @@ class SlowReloadTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"BEFORE_THE_ENTRIES, true", "AFTER_THE_ENTRIES, true", "BEFORE_THE_FEED, false"})
-  void theFailureNamesTheCure(Slow slow, boolean blamesReload) {
+  @EnumSource
+  void oneReloadIsEnough(Slow slow) {
     try (ThrowawayGroup group =
         ThrowawayGroup.start(1, node -> node.retention(Duration.ofSeconds(1)))) {
       KvMap<String, String> map = group.node().kv().map("m/", Codec.utf8(), Codec.utf8());
@@ -48,32 +49,38 @@ class SlowReloadTest {
       if (slow == Slow.BEFORE_THE_FEED) {
         outlastRetention.run();
       }
+      AtomicInteger reloads = new AtomicInteger();
+      AtomicLong reached = new AtomicLong(slow == Slow.BEFORE_THE_FEED ? old : 0);
       FeedHandler<String, String> handler =
           new FeedHandler<>() {
             @Override
             public long position() {
-              return slow == Slow.BEFORE_THE_FEED ? old : 0;
+              return reached.get();
             }
 
             @Override
             public void reload(Stream<MapChange<String, String>> entries, long position) {
+              reloads.incrementAndGet();
               if (slow != Slow.AFTER_THE_ENTRIES) {
                 outlastRetention.run();
               }
               entries.forEach(entry -> {});
               outlastRetention.run();
+              reached.set(position);
             }
 
             @Override
-            public void apply(List<MapChange<String, String>> changes, long position) {}
+            public void apply(List<MapChange<String, String>> changes, long position) {
+              reached.set(position);
+            }
           };
       try (BackgroundTask feed = map.feed(handler)) {
-        await().atMost(Duration.ofMinutes(5)).until(() -> feed.failure().isPresent());
-        Throwable failure = feed.failure().orElseThrow();
-        assertThat(failure).isInstanceOf(ReadTimestampCompactedException.class);
-        assertThat(failure.toString().contains("raise the nodes' setting retention"))
-            .as("%s", failure)
-            .isEqualTo(blamesReload);
+        await().atMost(Duration.ofMinutes(2)).until(() -> reloads.get() > 0 && reached.get() > old);
+        long last = map.put("b", "1").timestamp();
+        await().atMost(Duration.ofMinutes(2)).until(() -> reached.get() >= last);
+        assertThat(reloads).hasValue(1);
+        assertThat(feed.failure()).isEmpty();
+        await().until(() -> group.node().statistics().oldestSnapshot().isEmpty());
       }
     }
   }
