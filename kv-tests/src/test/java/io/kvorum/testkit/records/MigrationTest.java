@@ -116,6 +116,19 @@ class MigrationTest {
   }
 
   @Test
+  void aBackfillOfTheNewTableRunsAgainOnTheRowsOfASecondStart() {
+    app.members.put(member(1));
+    Account titled = new Account("1@", 1, new Name("Ann", "Lee", "Dr"), "+1");
+    for (int start = 0; start < 2; start++) {
+      app.migration().start();
+      assertThat(app.accounts.backfill("title", (tx, row) -> app.accounts.in(tx).put(titled)))
+          .isOne();
+      assertThat(app.accounts.get("1@")).isEqualTo(titled);
+      app.migration().rollBack();
+    }
+  }
+
+  @Test
   void oneStartListsAllRowsThatCannotBeCopied() {
     app.members.putAll(
         List.of(

@@ -157,7 +157,10 @@ public final class TableMigration implements Migration {
     }
     // A deletion of the prefix could arrive late, after another call has filled the table again.
     for (KeyRange keys :
-        List.of(KeyRange.prefix(target.rowPrefix), Index.allEntries(target.name))) {
+        List.of(
+            KeyRange.prefix(target.rowPrefix),
+            Index.allEntries(target.name),
+            KeyRange.prefix(Description.backfillKey(target.name, "")))) {
       new KeySweep(target).inSteps(keys, tx -> stateIn(tx).equals(state), Transaction::delete);
     }
     MigrationState unused = advance(state, Phase.DECLARED);
