@@ -635,7 +635,8 @@ class JobHandlerTest {
     static final int CAUGHT = 1;
     static final int READ_ONLY = 2;
     static final int AFTER_COMMIT = 3;
-    static final int AFTER = 4;
+    static final int IN_NEW_AFTER_COMMIT = 4;
+    static final int AFTER = 5;
 
     final Set<Integer> completed = ConcurrentHashMap.newKeySet();
 
@@ -647,25 +648,31 @@ class JobHandlerTest {
           new TransactionTemplate(
               new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
       database.setReadOnly(place == READ_ONLY);
+      database.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
       database.executeWithoutResult(
           status -> {
             switch (place) {
               case INSIDE, READ_ONLY -> complete.run();
               case CAUGHT -> assertThatThrownBy(complete::run).isNotNull();
-              case AFTER_COMMIT ->
-                  TransactionSynchronizationManager.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public void afterCommit() {
-                          complete.run();
-                        }
-                      });
+              case AFTER_COMMIT -> afterCommit(complete);
+              case IN_NEW_AFTER_COMMIT ->
+                  afterCommit(() -> database.executeWithoutResult(next -> complete.run()));
               default -> {}
             }
           });
       if (place == AFTER) {
         complete.run();
       }
+    }
+
+    private static void afterCommit(Runnable action) {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+              action.run();
+            }
+          });
     }
   }
 
@@ -680,7 +687,7 @@ class JobHandlerTest {
       assertThat(service.getBean(Booking.class).completed)
           .containsExactlyInAnyOrder(Booking.READ_ONLY, Booking.AFTER_COMMIT, Booking.AFTER);
       assertThat(mails.deadLetters().page(null, 9).items())
-          .hasSize(2)
+          .hasSize(3)
           .allMatch(dead -> dead.error().contains("inside a Spring transaction"));
     }
   }
