@@ -179,7 +179,7 @@ class SnapshotTest {
               });
       try (KvMirror<String, String> mirror =
           node.kv().map("m/", Codec.utf8(), slow).mirror(10, Duration.ofSeconds(60))) {
-        mirror.await(map.remove("a").timestamp(), Duration.ofSeconds(60));
+        mirror.await(map.remove("absent").timestamp(), Duration.ofSeconds(60));
         assertThat(loads).hasValue(1);
         await().atMost(30, SECONDS).until(() -> node.statistics().oldestSnapshot().isEmpty());
       }
