@@ -204,6 +204,7 @@ class DiskReserveTest {
       }
       node.checkpoint(Duration.ofMinutes(1));
       List<Path> linked = StoreFiles.of(store).tables();
+      node.kv().put(bytes("kept/0"), bytes("new")); // files that overlap no other are only moved
       store.rewriteFiles(true);
       assertThat(StoreFiles.of(store).tables()).doesNotContainAnyElementsOf(linked);
       assertThat(copiesOf(linked)).isPositive();
