@@ -9,7 +9,6 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
-import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.ReadCounts.Way;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
@@ -197,7 +196,7 @@ class LocalReadsTest {
   }
 
   private static long count(ReplicatedKv kv, Way way) {
-    return ((ReadCounts) kv).reads(way);
+    return kv.internals().reads(way);
   }
 
   private static byte[] b(String text) {

@@ -15,6 +15,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
+import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LogPosition;
@@ -142,6 +143,7 @@ final class LiveObjects implements AutoCloseable {
     add(at, ReplicatedKv.class, () -> kv);
     subjects.add(new Subject(at, Transaction.class, code -> inTransaction(kv, code::accept)));
     add(at, MvccCursor.class, () -> kv.openCursor(KeyRange.all(), ReadOptions.linearizable()));
+    add(at, KvSnapshot.class, kv::snapshot);
     add(at, Flow.Publisher.class, () -> kv.watch(KeyRange.all(), kv.readTimestamp()));
     add(
         at,

@@ -321,7 +321,7 @@ final class ReadLeasesTest {
     }
 
     long reads(Machine at, ReadCounts.Way way) {
-      return at.call(node -> ((ReadCounts) node.kv()).reads(way)).join();
+      return at.call(node -> node.kv().internals().reads(way)).join();
     }
 
     void close() {
@@ -437,7 +437,7 @@ final class ReadLeasesTest {
 
     private long delayedMillis() {
       return NANOSECONDS.toMillis(
-          leader.call(node -> ((ReadCounts) node.kv()).delayedByHoldersNanos()).join());
+          leader.call(node -> node.kv().internals().delayedByHoldersNanos()).join());
     }
 
     private List<String> problems() {
@@ -509,8 +509,7 @@ final class ReadLeasesTest {
           .filteredOn(millis -> millis >= QUICK_MILLIS)
           .singleElement()
           .matches(millis -> millis < LEASE_MILLIS + QUICK_MILLIS);
-      assertThat(
-              nodes.leader().call(node -> ((ReadCounts) node.kv()).delayedByHoldersNanos()).join())
+      assertThat(nodes.leader().call(node -> node.kv().internals().delayedByHoldersNanos()).join())
           .isGreaterThan(MILLISECONDS.toNanos(LEASE_MILLIS / 2));
       holder.start();
       nodes.settle();
