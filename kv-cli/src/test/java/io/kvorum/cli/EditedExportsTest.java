@@ -112,6 +112,26 @@ final class EditedExportsTest extends OneNodeFixture {
             user("ann", "Oslo", 100), user("bob", "Rome", 20), user("cy", "Basel", 100));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"csv", "jsonl"})
+  void anAddedRowDoesNotReplaceOneThatTheServiceHasAdded(String format) throws IOException {
+    export(format);
+    String added =
+        format.equals("csv")
+            ? "dee,dee@,Pisa,1.00,,\n"
+            : "{\"id\":\"dee\",\"email\":\"dee@\",\"city\":\"Pisa\",\"balance\":1.00}\n";
+    edit(text -> text + added);
+    users.put(user("dee", "Graz", 7));
+    assertThat(load(2, "").err()).contains("was added to the export", "--overwrite");
+    assertThat(users.get("dee")).isEqualTo(user("dee", "Graz", 7));
+    load(0, "--overwrite");
+    assertThat(users.get("dee")).isEqualTo(user("dee", "Pisa", 1));
+    load(0, "");
+    users.remove("dee");
+    load(0, "");
+    assertThat(users.get("dee")).isEqualTo(user("dee", "Pisa", 1));
+  }
+
   @Test
   void aWriteAfterTheCheckIsNotOverwritten() throws IOException {
     export("csv");

@@ -19,8 +19,11 @@ public record WayBack(Terminal terminal, byte[] prefix, long before) {
             + new UndoRequest(prefix, before, 0, true, List.of()));
   }
 
-  /** Follows the last write. This undo keeps later writes. */
+  /** Follows the last write. This undo keeps later writes, but not those beside the command. */
   public void conclude(String what, long lastCommitTs) {
-    terminal.say(what + " " + new UndoRequest(prefix, before, lastCommitTs, false, List.of()));
+    terminal.say(
+        what
+            + ", together with all other writes to this prefix while it ran "
+            + new UndoRequest(prefix, before, lastCommitTs, false, List.of()));
   }
 }

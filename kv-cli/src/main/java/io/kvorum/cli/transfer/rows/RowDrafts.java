@@ -76,6 +76,8 @@ final class RowDrafts implements Closeable {
   private final int maxValueBytes;
   private final long now;
   private final ConvertedKeys convertedKeys;
+  private boolean isOwnExport;
+  private @Nullable Place firstCollision; // of a row without a base with a stored row
   private boolean hasEdits;
   private long outdated;
   private long newWithoutExpiry;
@@ -153,6 +155,7 @@ final class RowDrafts implements Closeable {
       }
     }
     Baseline base = ownBase(input, key, stored);
+    isOwnExport |= base != null;
     Long given = input.expireAt;
     boolean editsExpiry = given != null && (base == null || !base.hasExpiry(given));
     if (stored != null
@@ -185,6 +188,9 @@ final class RowDrafts implements Closeable {
     }
     boolean isChange = stored == null || input.expireAt != null || !row.fields().equals(old);
     hasEdits |= isChange || isOutdated || base == null;
+    if (input.base == null && stored != null && isChange && firstCollision == null) {
+      firstCollision = input.place;
+    }
     if (row.bytes() > maxValueBytes) {
       input.refuse("", "the row has " + row.bytes() + " bytes; " + Reading.limit(maxValueBytes));
     } else if (isChange && isOutdated && !options.overwrites) {
@@ -198,7 +204,7 @@ final class RowDrafts implements Closeable {
     } else if (stored == null) {
       checkNew(input, row);
     }
-    long expected = base == null || options.overwrites ? 0 : Baseline.digest(stored);
+    long expected = !isOwnExport || options.overwrites ? 0 : Baseline.digest(stored);
     Fate fate = stored == null ? Fate.ADDED : isChange ? Fate.CHANGED : Fate.UNCHANGED;
     return Optional.of(new Draft(input, row, stored, fate, expected));
   }
@@ -239,6 +245,11 @@ final class RowDrafts implements Closeable {
   /** Follows the last row, and reports the errors that only the whole file shows. */
   void finish(String file, Predicate<byte[]> isInFile, Consumer<String> errors) {
     convertedKeys.finish(isInFile, errors);
+    if (isOwnExport && firstCollision != null && !options.overwrites) {
+      errors.accept(
+          firstCollision.describe(
+              "the row was added to the export, but the table has another row with its key; choose another key, or add --overwrite"));
+    }
     if (outdated > 0 && !hasEdits) { // a restore, or the rest of an interrupted load
       errors.accept(
           file
