@@ -177,8 +177,8 @@ public final class RowStore {
       throw new SchemaException(
           name,
           state
-              + ", so only an instance that declares it with migratedFrom can write. Complete the"
-              + " migration, or roll it back");
+              + ", so only an instance that declares it with migratedFrom can write. Finish the"
+              + " migration with start() and complete(), or call rollBack()");
     }
     return declared.get();
   }
