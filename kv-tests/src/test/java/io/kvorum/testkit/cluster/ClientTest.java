@@ -175,7 +175,7 @@ class ClientTest {
         KvorumClient.builder()
             .seeds(addresses(1).get(0))
             .requestTimeout(Duration.ofHours(1))
-            .maxInFlight(2, 1 << 20)
+            .maxInFlight(3, 1 << 20)
             .start();
     ReplicatedKv kv = client.kv();
     List<CompletableFuture<?>> calls =
