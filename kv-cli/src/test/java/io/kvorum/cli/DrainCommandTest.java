@@ -2,6 +2,7 @@
 package io.kvorum.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.ClusterStatus;
@@ -73,6 +74,12 @@ final class DrainCommandTest {
             .anyMatch(line -> line.contains("member=kv-0 caller=placement"));
         assertThat(Run.of("drain", "--undo", "kv-0", "--at", at.get(1)).code()).isZero();
         assertThat(next.cluster().status().nodes()).noneMatch(ClusterStatus.Node::isDrained);
+
+        // Marked and no member, like a voter that has just been drained.
+        assertThat(Run.of("drain", "kv-9", "--allow-unknown", "--at", at.get(1)).code()).isZero();
+        assertThat(next.cluster().status().canStop("kv-9")).isTrue();
+        assertThatThrownBy(() -> next.cluster().status().canStop("kv-8"))
+            .hasMessageContaining("has no node kv-8");
       }
     }
   }

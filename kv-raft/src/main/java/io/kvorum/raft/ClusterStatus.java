@@ -18,6 +18,10 @@ import java.util.stream.Stream;
 public final class ClusterStatus {
 
   private final List<Node> nodes;
+
+  /** A drained voter is no member from the loss of its vote until it is back as a learner. */
+  private final List<Node> drained;
+
   private final List<Group> groups;
   private final String activity;
   private final boolean isPaused;
@@ -27,6 +31,10 @@ public final class ClusterStatus {
     this.nodes =
         view.nodes().entrySet().stream()
             .map(node -> new Node(node.getKey(), node.getValue(), view, all))
+            .toList();
+    this.drained =
+        view.catalog().content().getDrainedMap().keySet().stream()
+            .map(node -> new Node(node, "", view, all))
             .toList();
     this.groups = all.stream().map(group -> new Group(group, view.wanted(group))).toList();
     this.activity = view.activity();
@@ -62,7 +70,7 @@ public final class ClusterStatus {
    */
   public boolean canStop(String node) {
     Preconditions.notNull(node, "node");
-    return nodes.stream()
+    return Stream.concat(nodes.stream(), drained.stream())
         .filter(each -> each.id.equals(node))
         .findFirst()
         .orElseThrow(() -> new InvalidArgumentException("the cluster has no node " + node))
