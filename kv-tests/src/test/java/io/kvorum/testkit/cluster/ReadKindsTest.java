@@ -132,9 +132,12 @@ class ReadKindsTest {
         assertThatThrownBy(() -> kv.get(bytes("k"), ReadOptions.atLeast(ts)))
             .isInstanceOf(UnavailableException.class)
             .hasMessageContaining("no commit at or above timestamp " + ts);
-        assertThatThrownBy(() -> kv.get(bytes("k"), ReadOptions.at(ts)))
-            .isInstanceOf(UnavailableException.class);
       }
+      assertThatThrownBy(() -> kv.get(bytes("k"), ReadOptions.at(commit.timestamp() + HOUR)))
+          .isInstanceOf(UnavailableException.class);
+      assertThatThrownBy(() -> kv.get(bytes("k"), ReadOptions.at(Long.MAX_VALUE)))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("in the future");
     }
   }
 
