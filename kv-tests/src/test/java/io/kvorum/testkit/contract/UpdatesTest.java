@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.kvorum.api.Commit;
+import io.kvorum.api.ForwardingKv;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.simulation.Simulated;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,11 +106,31 @@ class UpdatesTest {
   /** Under a guard, updates run as transactions. */
   @TestFactory
   Stream<DynamicTest> transactionsKeepThePromisesToo() {
-    List<ReplicatedKv> plain = replicas.stream().map(kv -> kv.guardedBy(any -> {})).toList();
+    List<ReplicatedKv> plain = replicas.stream().<ReplicatedKv>map(Guarded::new).toList();
     return UpdatePromises.all().stream()
         .map(
             promise ->
                 dynamicTest(promise.words(), () -> promise.check(plain, promise.words() + "/")));
+  }
+
+  /** A guard refuses streams, with which a promise prepares its large value. */
+  private static final class Guarded extends ForwardingKv {
+    private final ReplicatedKv unguarded;
+
+    Guarded(ReplicatedKv kv) {
+      super(kv.guardedBy(any -> {}));
+      unguarded = kv;
+    }
+
+    @Override
+    protected ReplicatedKv wrap(ReplicatedKv view) {
+      return view;
+    }
+
+    @Override
+    public Commit putStream(byte[] key, InputStream value, long expireAt) {
+      return unguarded.putStream(key, value, expireAt);
+    }
   }
 
   private static ReplicatedKv replica(int i) {
