@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * The program that the processes of a {@link ProcessCluster} run: {@code id group dir *setting}.
- * The group is that of {@link KvNode.Builder#group}, or the addresses of {@link
- * KvNode.Builder#join} after {@value #JOIN}. A setting is one of
+ * The group is that of {@link KvNode.Builder#group}, or the node's own address and its {@link
+ * KvNode.Builder#seeds seeds} after {@value #JOIN}. A setting is one of
  *
  * <pre>
  * sync=mode  election=minMillis-maxMillis  reserve=bytes  budget=bytes  checkpoint=bytes
