@@ -102,7 +102,7 @@ final class StatusTest {
         .hasMessage(sent.getMessage())
         .usingRecursiveComparison()
         .ignoringFields(
-            "stackTrace", "cause", "suppressedExceptions", "detailMessage", "remoteMessage")
+            "stackTrace", "cause", "suppressedExceptions", "detailMessage", "newMessage")
         .isEqualTo(sent);
   }
 
