@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A process of a rolling restart: a node whose service makes puts and gets at a fixed rate. It uses
- * only the public API of release 0.3. Its commands:
+ * only the public API of the last release. Its commands:
  *
  * <pre>
  * FIRST-PUT      answers when a put has returned

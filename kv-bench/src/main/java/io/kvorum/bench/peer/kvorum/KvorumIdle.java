@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Starts a replica of many groups. It uses only what release 0.3 has, and runs with its jars. */
+/** Starts a replica of many groups. It also runs with the jars of the last release. */
 public final class KvorumIdle implements TargetFactory {
 
   /** The system property with the number of groups, the first one included. */
