@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * reads through an index go to that store directly. So a wrapper must not change keys or values,
  * which is the job of a {@link Codec}, and it is no access control.
  *
+ * <p>Dynamic proxies and spies, such as those of Spring and Mockito, work too. If a proxy passes on
+ * the default methods, then {@code map}, {@code entries}, {@code counter} and {@code sequence}
+ * return objects of the inner store, and the proxy sees none of their calls.
+ *
  * <pre>{@code
  * class Timed extends ForwardingKv {
  *   Timed(ReplicatedKv kv) {

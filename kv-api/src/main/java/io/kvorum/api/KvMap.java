@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each method is one call of the store, and keeps the promises that {@link ReplicatedKv} makes
  * for writes, reads, deadlines, errors and threads. {@link #putIfAbsent}, {@link #replace} and
  * {@link #remove(Object, Object)} are {@link Update updates}, which are evaluated in the order of
- * the log. {@link #compute} and {@link #merge} are transactions, whose function may run more than
- * once. To make several calls atomic, use {@link #in}.
+ * the log. They cost one log entry, even if their condition fails. {@link #compute} and {@link
+ * #merge} are transactions, whose function may run more than once. To make several calls atomic,
+ * use {@link #in}.
  *
  * <p>{@code replace}, {@code compute} and {@code merge} keep the expiry of the value, unless they
  * are given a time to live. {@code put} replaces both the value and its expiry.
@@ -115,6 +116,11 @@ public final class KvMap<K, V> {
    * Starts to pass the changes of this map to a handler, in commit order, from the handler's stored
    * position. The feed survives failures of the handler and outages of the store, and runs until it
    * or the store is closed. It takes one thread and one watch.
+   *
+   * <p>A feed keeps the next expiries of its map in memory: up to 16 MiB, or about 80,000 short
+   * keys. It finds them with one scan at the handler's position when it starts, and scans again
+   * whenever all of them have passed. So a map with millions of expiring entries costs a scan for
+   * every 80,000 expiries.
    */
   public BackgroundTask feed(FeedHandler<K, V> handler) {
     Preconditions.notNull(handler, "handler");
@@ -382,7 +388,8 @@ public final class KvMap<K, V> {
    * beginning of a table's name, such as "user", the call first reads all keys.
    *
    * @throws InvalidArgumentException if a table, a queue, or another map of this node or client
-   *     lies within the prefix
+   *     lies within the prefix. {@link KvListing#removeAll} of a whole map without a filter is
+   *     refused likewise
    */
   public Commit clear() {
     ReadOnlyKv.refuse(kv);

@@ -49,7 +49,10 @@ import org.slf4j.LoggerFactory;
  * your own, {@link #await} its timestamp. The changes of one commit appear one after the other.
  *
  * <p><b>Bounded.</b> While the map has more entries than the limit, every read throws {@link
- * OverloadedException}.
+ * OverloadedException}. The mirror then tries to reload every ten seconds.
+ *
+ * <p><b>Cost.</b> Each mirror uses one watch. Mirrors share a few threads, and a commit wakes only
+ * the mirrors whose keys it changes. In a sharded store, it wakes all mirrors of its group.
  *
  * <p><b>Failures.</b> Reads throw while the replica refuses the mirror's watch, the replica has
  * failed, or a commit cannot be applied. The mirror keeps retrying, and serves reads again once it

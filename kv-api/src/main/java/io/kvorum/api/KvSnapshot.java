@@ -7,8 +7,19 @@ package io.kvorum.api;
  *
  * <p>An open snapshot delays no write, but the replicas keep all versions from its timestamp on. So
  * they end it a minute after they last heard from its node or client. They also end a snapshot that
- * has been open for longer than the retention when a disk is nearly full. Once its versions are
- * gone, a read throws {@link ReadTimestampCompactedException}; it never sees another state.
+ * has been open for longer than the retention when a replica has less than twice its {@code
+ * diskReserve} free; the holder then logs a warning. Reads succeed until the versions are
+ * collected, and then throw {@link ReadTimestampCompactedException}; they never see another state.
+ *
+ * <p>The node or client tells each group once a second that it holds the timestamp. That costs no
+ * log entry, so a client that may only read can open a snapshot. The snapshot stays when a range
+ * moves, but can no longer read the keys that a retired group held. It also stays when a replica
+ * restarts: that replica collects no versions for a minute, or for the retention if that is
+ * shorter, until it has heard from the holders.
+ *
+ * <p>A queue's view of one timestamp takes it as the present: it decides {@code age()}, and which
+ * jobs are still delayed. The timestamp of {@link ReplicatedKv#snapshot()} is that of the newest
+ * commit.
  *
  * <pre>{@code
  * long kinds;

@@ -6,7 +6,8 @@ import java.io.InputStream;
 /**
  * A value that is read as a stream, see {@link ReplicatedKv#openStream}. The stream shows one
  * version of its key, regardless of later writes, deletes and garbage collection. It keeps that
- * version on disk until it is closed, and takes a few hundred KiB of memory.
+ * version on disk until it is closed, and takes a few hundred KiB of memory. It verifies the hash
+ * of each chunk that it reads.
  *
  * <p>A read throws {@link java.io.IOException} after the stream or its node was closed, and after
  * the replica has installed a checkpoint from another replica. It also does so if no reachable node

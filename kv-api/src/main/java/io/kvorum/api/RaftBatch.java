@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * For the state machine: many log entries, written as one batch. Data, {@code lastCommitTs} and the
- * applied position of the whole batch are a single write. Used by one thread. Its reads and
- * conflict checks see its own earlier writes; no other reader sees those writes before {@link
- * #commit}.
+ * applied position of the whole batch are a single write. Used by one thread: only the thread that
+ * opened the batch may commit or close it. Its reads and conflict checks see its own earlier
+ * writes; no other reader sees those writes before {@link #commit}.
  *
  * <p>A call that is refused (a conflict, a bad argument) leaves the batch as it was before that
  * call, so the batch can go on with the next entry.

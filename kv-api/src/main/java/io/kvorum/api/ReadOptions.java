@@ -27,6 +27,31 @@ import java.time.Instant;
  *     <td>one round trip per {@code maxAge}</td></tr>
  * </table>
  *
+ * <p>A read of the newest state waits for the unapplied log entries that may change the keys it
+ * reads. An entry changes a key by writing it, by moving time past its expiry, or by ending the
+ * lease that has registered it. If the node does not know yet whether such an entry is committed,
+ * even a local read asks the leader. Only these reads also wait for writes to other keys:
+ *
+ * <ul>
+ *   <li>A scan or a page waits for writes in its whole range, also beyond its limit.
+ *   <li>A stream of 64 rows or more by an index, and a count that reads rows, wait for all writes
+ *       to their table. So does any listing by an index if the table spans groups, or the caller
+ *       has no replica of it.
+ *   <li>A cursor, a call that returns a timestamp, and a read of a range that includes {@code
+ *       kvorum.lock/} wait for all writes. So do the repeated run of a transaction, and a
+ *       transaction that writes nothing and reads through the store instead of its {@link
+ *       Transaction}.
+ *   <li>Any read waits for a change of leader, members, routes or feature level, for a backlog of
+ *       more than 64 entries, and for thousands of keys that expire at once.
+ *   <li>In an additional group, any read waits for a write of more than 1 MiB, other than a {@code
+ *       putStream}.
+ * </ul>
+ *
+ * <p>A replica may lag by more than the retention, for example after a long outage. While it
+ * catches up, a read without options waits, or throws {@link UnavailableException}. An {@link
+ * #atLeast} or {@link #stale} read need not wait, so it can throw {@link
+ * ReadTimestampCompactedException} instead. Repeat the read in that case.
+ *
  * <pre>{@code
  * byte[] newest = kv.get(key); // linearizable; by a lease on a node with local reads
  * byte[] mine = kv.get(key, ReadOptions.atLeast(commit.timestamp()));
@@ -37,9 +62,10 @@ import java.time.Instant;
 public sealed interface ReadOptions {
 
   /**
-   * Returns the options of a linearizable read that relies on no clock. A read without options
-   * differs in two ways: on a node with local reads it is a {@link #lease()} read, and a
-   * transaction checks it at the commit if its body has made it.
+   * Returns the options of a linearizable read that relies on no clock. It is never stale, even on
+   * a leader that was paused or partitioned. A read without options differs in two ways: on a node
+   * with local reads it is a {@link #lease()} read, and a transaction checks it at the commit if
+   * its body has made it.
    */
   static ReadOptions linearizable() {
     return Linearizable.INSTANCE;
@@ -87,8 +113,9 @@ public sealed interface ReadOptions {
 
   /**
    * Sees the commits up to the end of a past millisecond, by the clock of the leader. A read
-   * refuses a moment in the future. The groups of a sharded store each have their own clock, so
-   * there a read may see a part of a transaction.
+   * refuses a moment more than a second in the future. If a group has had no commit since the
+   * moment, the read writes one empty log entry. The groups of a sharded store each have their own
+   * clock, so there a read may see a part of a transaction.
    *
    * @since 0.11
    */
@@ -106,7 +133,8 @@ public sealed interface ReadOptions {
    * perhaps newer ones. The age includes a suspend of the host, if its wall clock has counted it.
    *
    * <p>It also sees the writes that were acknowledged before an earlier read of the newest state on
-   * the same replica, unless that replica needs more than half a second to apply them.
+   * the same replica, unless that replica needs more than half a second to apply them. For that
+   * half second, it waits for the entries that the earlier read did not have to wait for.
    *
    * @param maxAge 0 or more
    */

@@ -49,17 +49,19 @@ import org.jspecify.annotations.Nullable;
  * {@link OutcomeUnknownException}, which names the write. {@link #outcomeOf} then gives the final
  * answer, on any replica.
  *
- * <p><b>Threads.</b> All methods may be called from any thread. Methods whose name ends in {@code
- * Async} do not block. Their futures complete with the same exceptions. An error that is known at
- * once, such as a bad argument or an overload, may be thrown by the call itself. Dependent actions
- * run on threads of the library, unless the caller names an executor. These actions may wait for
- * other calls; the library then starts more threads, up to 1,024 on a node. {@code join} and {@code
- * get} on a returned future need none of these threads, so the deadline holds even when all of them
- * wait. That is also true of maps, counters and guarded stores. A call that runs as a transaction
- * needs one thread for its body; without one, it ends at its deadline with {@link
- * UnavailableException}. As with any {@code CompletableFuture}, the caller's thread runs an action
- * that is added to a completed future, and a thread in {@code join} or {@code get} may run one that
- * depends on the call through another future, such as that of {@code allOf}.
+ * <p><b>Threads.</b> All methods may be called from any thread. The documentation of {@linkplain
+ * io.kvorum.api this package} covers interrupts, a close during a call, and the common pool.
+ * Methods whose name ends in {@code Async} do not block. Their futures complete with the same
+ * exceptions. An error that is known at once, such as a bad argument or an overload, may be thrown
+ * by the call itself. Dependent actions run on threads of the library, unless the caller names an
+ * executor. These actions may wait for other calls; the library then starts more threads, up to
+ * 1,024 on a node. {@code join} and {@code get} on a returned future need none of these threads, so
+ * the deadline holds even when all of them wait. That is also true of maps, counters and guarded
+ * stores. A call that runs as a transaction needs one thread for its body; without one, it ends at
+ * its deadline with {@link UnavailableException}. As with any {@code CompletableFuture}, the
+ * caller's thread runs an action that is added to a completed future, and a thread in {@code join}
+ * or {@code get} may run one that depends on the call through another future, such as that of
+ * {@code allOf}.
  *
  * <p><b>Wrappers.</b> Only Kvorum implements this interface. To record, delay or refuse calls,
  * extend {@link ForwardingKv}. Dynamic proxies and spies work too, if they pass on every abstract
@@ -102,6 +104,12 @@ public interface ReplicatedKv {
    * Deletes every key with the prefix, as one commit; the empty prefix deletes everything. If
    * several groups hold such keys, it takes many commits. A failure among them is an {@link
    * OutcomeUnknownException} without a request id: call it again.
+   *
+   * <p>Within one group the delete takes effect at once, for any number of keys, and the replicas
+   * write the tombstones in the background. If the tombstones of 256 large deletes are still being
+   * written, the next such delete blocks the group's writes until it completes. Unlike {@link
+   * KvMap#clear}, this call does not check whether a table, a queue or another map lies within the
+   * prefix.
    */
   Commit deletePrefix(byte[] prefix);
 
@@ -127,7 +135,8 @@ public interface ReplicatedKv {
    * fails. With more than 1,024 updates, it reads its keys first and may conflict.
    *
    * <p>After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether the write was
-   * applied, but not the numbers that resulted.
+   * applied, but not the numbers that resulted. Watches and mirrors see an update as a put or
+   * delete.
    *
    * @param mutations may be empty; no mutation may have the key of an update
    * @param updates at least one
@@ -163,9 +172,20 @@ public interface ReplicatedKv {
    *
    * <p>The timeout applies to each chunk, and for the last step that makes the value visible, not
    * for the whole call. When too many writes are in flight, a chunk waits, within its timeout. If
-   * the stream fails or a chunk is not accepted in time, nothing becomes visible. The chunks that
-   * were sent are deleted, after ten minutes without progress at the latest, by default. Each
-   * replica holds a few chunks in memory at a time.
+   * the stream fails or a chunk is not accepted in time, nothing becomes visible. Each replica
+   * holds a few chunks in memory at a time.
+   *
+   * <p>A node can write several streams at once. Each stream buffers one chunk, even while its
+   * source blocks. Together, these buffers may use half of the byte limit of {@code maxInFlight},
+   * and at most 32 MiB. Further streams wait, and throw {@link OverloadedException} at their
+   * timeout. While a node serves other calls, it pauses uploads for up to 75% of the time. A chunk
+   * is resent after 30 seconds or twice the node's {@code requestTimeout}, whichever is longer. On
+   * a slow disk, give each chunk more time with {@link #withTimeout}.
+   *
+   * <p>Identical chunks are stored once. The chunks of a failed upload are deleted within minutes,
+   * or after the node's {@code uploadTimeToLive}, ten minutes by default, if the writer died. Those
+   * of a deleted value are removed a few minutes after the retention has passed. This cleanup waits
+   * while an earlier upload is running, or while a group with data on the node is not open.
    *
    * <p>There is no asynchronous version, because a thread must read the stream.
    *
@@ -438,15 +458,32 @@ public interface ReplicatedKv {
    * other. A subscriber that throws is cancelled, and the log says why. Expiry produces no event;
    * {@link Change.Put#expireAt} announces the expiry in advance.
    *
+   * <p>A watch may lag behind a linearizable read, but shows only commits that are durable on a
+   * majority. A subscriber that blocks delays only its own events, but occupies a shared thread. An
+   * idle watch waits through an outage without an error. Once its node or client can read the range
+   * again, the watch either delivers the events that it has missed, or fails. It does not hang,
+   * even after its group has changed members, or was restored, recovered or retired.
+   *
    * <p>A restore or a recovery leaves later commits out. A watch after such a commit ends with
-   * {@link ReadTimestampCompactedException}, too, and so does a read at its timestamp.
+   * {@link ReadTimestampCompactedException}, too, and so does a read at its timestamp. The same
+   * holds for a timestamp that is older than the group. The check only compares times, so it cannot
+   * recognize a commit that the old cluster has made after the new one started: stop the old
+   * cluster first. In a new group, the check begins once every member has responded and the group's
+   * history has an id.
+   *
+   * <p>The same exception follows a return of all disks to snapshots. Each replica notes the time
+   * between the last commit that it has stored and its start, and refuses a watch that starts in
+   * that time. So start a watch at a timestamp that a read or an event of its own range has given
+   * you, and not at one from a clock or another group. A replica that gets its data from another
+   * one after that start lacks the note.
    *
    * <p>This call only checks its arguments. A subscription ends with onError: {@link
    * ReadTimestampCompactedException}; {@link OverloadedException} when too many are open on this
-   * replica; {@link UnavailableException} when the node closes; {@link StoreFailedException} when
-   * the node fails; {@link IllegalArgumentException} after a request for less than 1. A
-   * subscription never completes. A replica that refuses a subscription signals the error before
-   * {@code subscribe} returns, in the calling thread.
+   * replica; {@link UnavailableException} when the node closes, when the replica has left the node,
+   * or, at a client, when no member sends the next events within ten seconds; {@link
+   * StoreFailedException} when the node fails; {@link IllegalArgumentException} after a request for
+   * less than 1. A subscription never completes. A replica that refuses a subscription signals the
+   * error before {@code subscribe} returns, in the calling thread.
    *
    * @param range only changes of these keys are published
    * @param afterTs 0 for all commits. If some are compacted, a {@link WatchSubscriber} is told so
@@ -532,8 +569,9 @@ public interface ReplicatedKv {
    *
    * @param prefix the beginning of all keys of the map, such as "users/"; end it with a separator
    * @throws InvalidArgumentException if this node or client has opened a map, table or queue with
-   *     another prefix, and one of the two begins with the other. The maps of other processes are
-   *     not seen
+   *     another prefix, and one of the two begins with the other. Equal prefixes are allowed. The
+   *     maps of other processes are not seen. A node or client remembers 1 MiB of prefixes, and
+   *     then forgets those that resemble others most, as with a map for each user
    */
   default <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
     MapFormat<K, V> format = new MapFormat<>(prefix, keys, values);

@@ -591,6 +591,13 @@ public final class KvNode implements AutoCloseable {
      * the node crashes or pauses, writes wait once, for up to 0.8 s. Nodes may differ in this
      * setting.
      *
+     * <p>A node renews its read lease about seven times a second, in each group that it has read in
+     * the last 10 s. A node that keeps delaying writes loses that lease. The leader adds up each
+     * delay of more than 50 ms, and ends the lease when the sum reaches 1 s. While the node answers
+     * in time, the sum falls by 0.1 s each second. The node can get a new lease after 1 s. That
+     * wait doubles with each further loss, up to 64 s. An occasional pause of up to 0.45 s does not
+     * cost a node its lease, and the pauses of the leader never count against it.
+     *
      * @since 0.7
      */
     Builder localReads(boolean isOn);

@@ -45,6 +45,33 @@ import java.util.stream.Stream;
  * <p>A client is bound to the first cluster history that it sees. After the cluster was restored,
  * recovered or re-created, its calls end with StoreFailedException: start another client.
  *
+ * <p>The client asks the leader for the members every second, or every five when idle. Without a
+ * leader, it also asks the seeds. When a response is 0.4 s late, it asks the other members for a
+ * new leader. A client that only watches needs up to 5 s to find the new leader. Expiries are
+ * checked against the cluster's clock, not the client's.
+ *
+ * <p>If a client is killed, the members close its connection after a minute of silence, which frees
+ * its turns, cursors and watches. Its uploads expire after two minutes, its locks expire with their
+ * lease, and its outcome record expires after an hour.
+ *
+ * <p>A client has these limits:
+ *
+ * <ul>
+ *   <li>A stream fails if its next 4 MiB take more than two minutes to arrive.
+ *   <li>A member keeps a cursor's snapshot until the cursor is closed or garbage collected, or its
+ *       client disconnects. In each group, it does so for up to 64 cursors of one client, and 256
+ *       in total. Any further cursor works only within the retention, unless it reads through an
+ *       open {@link io.kvorum.api.KvSnapshot}. The same holds for a cursor whose member has failed,
+ *       and for {@code openStream}.
+ *   <li>Members read only as fast as the client consumes. A client may have 32 MiB of pending
+ *       reads, each of which counts as 1 KiB plus its keys. Further reads throw
+ *       OverloadedException. While a node has 64 MiB of responses buffered, it leaves reads with a
+ *       response above 64 KiB to the other members.
+ *   <li>Idle watches and mirrors share one long poll per group, which unrelated commits do not
+ *       wake. Their progress events share one request per interval, but a watch on a range that
+ *       spans several groups needs a request of its own.
+ * </ul>
+ *
  * <p>Thread-safe. One client serves a whole process.
  */
 public final class KvorumClient implements AutoCloseable {
@@ -215,7 +242,9 @@ public final class KvorumClient implements AutoCloseable {
     /**
      * Sets the certificate of this client, and the authorities that it trusts. The access rule of
      * the nodes must name a host of the certificate, see {@link TlsOptions#allowWrite}. Otherwise
-     * its reads and writes end at once with UnavailableException.
+     * its reads and writes end at once with UnavailableException, and its lock requests time out.
+     * With only {@code allowRead}, its writes throw InvalidArgumentException. A node's certificate
+     * must cover the seed name by which the client reaches that node.
      */
     public Builder tls(TlsOptions options) {
       Preconditions.notNull(options, "options");

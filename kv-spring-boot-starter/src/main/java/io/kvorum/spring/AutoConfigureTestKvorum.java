@@ -17,8 +17,14 @@ import org.springframework.context.annotation.Import;
  * kv-testkit on the class path of the tests.
  *
  * <p>Each context has a node of its own, alone in a temporary directory. Tests that share a context
- * share its data. The properties for directory, members and TLS are not read. Timeouts, limits and
- * {@link KvNodeCustomizer} beans apply.
+ * share its data. Any number of contexts may be open. The properties for directory, members and TLS
+ * are not read, so the placeholders in their values need not be defined.
+ *
+ * <p>These properties apply: {@code request-timeout}, {@code retention}, {@code memory-budget},
+ * {@code max-value-size}, {@code sync-mode}, {@code checkpoint.*}, {@code in-flight.*}, all times
+ * to live, the switch and the grace period of workers, and the save and flush modes of sessions.
+ * Every {@link KvNodeCustomizer} bean applies too, so exclude from your tests any customizer that
+ * sets the directory or the members.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -42,7 +42,12 @@ import org.jspecify.annotations.Nullable;
  * lease may also keep the time that it had left: a node cannot tell these from a step of its clock.
  *
  * <p>A lock costs one small key, which is gone while the lock is free. So a lock for each order or
- * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone.
+ * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone. A release
+ * hands the lock over in the same log entry, and wakes only the next waiter.
+ *
+ * <p>A lease can guard writes and register entries only in the store on which it was opened. In a
+ * sharded store, it has one record in each group where it holds a lock or an entry, and {@link
+ * #close} takes one commit in each of these groups.
  *
  * <p>One lease is enough for a process. All methods may be called from any thread, but not in the
  * body of a transaction.
@@ -197,7 +202,7 @@ public final class Lease implements AutoCloseable {
    * has expired during a pause, or was removed through the map, it is put again. A value that is
    * put through the map or by another process stays, and outlives this lease. A later announcement
    * of the same key replaces this announcement. An entry of a guarded map is renewed only while the
-   * guard holds.
+   * guard holds, and expires within the lease's time to live afterwards.
    *
    * @throws InvalidArgumentException if the map belongs to another store than the lease
    */
