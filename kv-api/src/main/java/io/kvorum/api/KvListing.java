@@ -40,6 +40,11 @@ import org.jspecify.annotations.Nullable;
  * they are linearizable, and if the body of a transaction calls them, its commit checks these
  * reads.
  *
+ * <p><b>The order of calls.</b> Select with {@link #under} and {@link #underAny}, bound with {@link
+ * #from} and {@link #to}, and call {@link #skip} last. {@link #reverse} and {@link #filter} may
+ * stand anywhere before {@code skip}; {@link #map}, {@link #with} and {@link #in} anywhere at all.
+ * A call out of this order throws {@link InvalidArgumentException}.
+ *
  * <pre>{@code
  * // record OrderKey(String customer, LocalDate day, long id) {}
  * KvListing<OrderKey> newestFirst = orders.keys().under("ann").reverse();
@@ -98,12 +103,14 @@ public final class KvListing<T> {
    * As {@link #under} for each of these values of the next component. The results are merged in the
    * order of the components that follow, and then of their keys; later calls name those components.
    * A row that several values select appears once. No values select nothing. For keys of {@link
-   * Codec#utf8} or {@link Codec#bytes}, each value is a prefix: "1" also selects "10".
+   * Codec#utf8} or {@link Codec#bytes}, each value is a prefix: "1" also selects "10". With such
+   * keys, no further {@code under} or {@code underAny} can follow, and a text in {@link #from} or
+   * {@link #to} that lies under none of the prefixes bounds the keys themselves.
    *
    * <p>A page costs one seek for each value. The values may change between pages.
    *
-   * @throws InvalidArgumentException as {@link #under} does, and if the values make more than 4 MiB
-   *     of key prefixes
+   * @throws InvalidArgumentException as {@link #under} does, if the values make more than 4 MiB of
+   *     key prefixes, and for null together with other elements of a unique index
    * @since 0.8
    */
   public KvListing<T> underAny(Collection<? extends @Nullable Object> values) {
@@ -173,12 +180,14 @@ public final class KvListing<T> {
   /**
    * Groups the items by the next component of the index or record key. Lists each value of that
    * component with its number of items, in key order; the value may be null. Later bounds select
-   * values, and later calls of {@link #filter}, {@link #skip} and {@link #count} see the groups.
+   * values, and later calls of {@link #filter}, {@link #skip} and {@link #count} see the groups. A
+   * filter before this call tests the items.
    *
    * <p>A value is that of the key: in lower case for {@code lower(...)}, a decimal without trailing
    * zeros, and a time with a zone or offset in UTC.
    *
-   * @throws InvalidArgumentException if no component is left
+   * @throws InvalidArgumentException if no component is left. {@link #under}, {@link #underAny} and
+   *     a second {@code counts} throw it after this call
    * @since 0.8
    */
   public KvListing<Map.Entry<Object, Long>> counts() {
@@ -320,10 +329,18 @@ public final class KvListing<T> {
   }
 
   /**
-   * Returns the number of items. The first count of a range walks its keys, and the replica
-   * remembers the result for later counts. Some counts scan the range each time, such as those with
-   * a filter, or by an index with an expiring row in a sharded store. The manual's page "Listings
-   * in detail" names all cases. The timeout bounds each step, and an interrupt ends a long count.
+   * Returns the number of items. The timeout bounds each step, and an interrupt ends a long count.
+   * A client counts at a member.
+   *
+   * <p>The first count of a range walks its keys. The replica then caches the counts on its heap,
+   * in blocks of 512 keys, and a write adjusts its block. The replica walks a block again after a
+   * restart, an installed checkpoint or an eviction, and after an expiry or a prefix delete in that
+   * block. A count at an old timestamp walks the block too, in two cases. The timestamp is older
+   * than the newest write that the first walk of the block has found, or the block has had more
+   * than 32 inserts and deletes since that timestamp.
+   *
+   * <p>Some counts cannot use the cache, such as those with a filter, or by an index with an
+   * expiring row in a sharded store. The manual's page "Tables" names all cases, under "Counts".
    */
   public long count() {
     return items.count(scan());
@@ -337,8 +354,14 @@ public final class KvListing<T> {
    * Otherwise it takes any number of items, in steps that are transactions with a timeout of their
    * own. If it throws or is interrupted, the earlier steps stay, and the call can be repeated. It
    * removes each item that is in the listing during the whole call, also if an update moves it
-   * within the listing; only a call that outlasts the store's retention may miss a moved item.
-   * Items that are added meanwhile may stay.
+   * within the listing, unless the call outlasts the store's retention. Items that are added
+   * meanwhile may stay.
+   *
+   * <p>Outside a transaction, the call lists the keys at one snapshot. Each step first checks that
+   * each of its items is still in the listing, so a filter may be asked again. After {@link #skip},
+   * an item also stays if it moves in front of the last kept item. A call that outlasts the
+   * retention continues at a new snapshot. An item then stays if it has moved into the part that is
+   * done, or beyond the item that was last at the start.
    *
    * @throws InvalidArgumentException for the groups of {@link #counts}, and with {@link
    *     ReadOptions#at}

@@ -124,8 +124,13 @@ public final class Job<J> {
    * interrupted or was lost with its process. But only failures take it to {@link
    * WorkQueue.Builder#maxAttempts}, so a handler can recognize its last attempt; until then, the
    * number below that limit repeats. A {@linkplain #postpone postponement}, and the end of the
-   * grace period of {@link Workers#close}, leave the number as it is. It begins at 1 again when a
-   * dead letter is retried.
+   * grace period of {@link Workers#close}, leave the number as it is. So does a worker that lacks a
+   * field or enum constant of the job. The number begins at 1 again when a dead letter is retried.
+   *
+   * <p>The number counts a lost run even if its handler had not started. It also counts a run that
+   * an undo, an import or a restore has ended, which is no failure. With a limit of 3, a job whose
+   * first run is lost and whose others fail has the attempts 1, 2, 2 and 3. With a limit of 1 or 2,
+   * a lost run does not raise the number. So 1 does not prove a first run.
    */
   public int attempt() {
     return claimed.attempt();

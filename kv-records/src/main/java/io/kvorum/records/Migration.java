@@ -18,8 +18,14 @@ package io.kvorum.records;
  *
  * <p>From {@link #start} on, each write changes both tables in one commit. It fails if the other
  * table cannot hold the row: with {@link DuplicateKeyException} for a collision, and otherwise with
- * {@link io.kvorum.api.InvalidArgumentException}. An instance that does not declare the migration
- * gets {@link SchemaException} for each write. So does any use of a table that lacks rows.
+ * {@link io.kvorum.api.InvalidArgumentException}. Until the migration is complete or rolled back,
+ * an instance that does not declare it gets {@link SchemaException} for each write. So does any use
+ * of a table that lacks rows, but a read by key may still return a row that is current. A feed of
+ * such a table waits, and keeps its copy. {@code kv tables put}, {@code delete} and {@code import}
+ * count as instances without the declaration.
+ *
+ * <p>Both rows have the same expiry, and both count towards the limits of their transaction. A
+ * table is in one running migration at a time.
  *
  * @see Table.Builder#migratedFrom
  * @since 0.11
@@ -59,7 +65,12 @@ public interface Migration {
    * Compares both tables once more, and deletes the rows of the old table. This cannot be rolled
    * back. The old table can still be opened, but refuses all reads and writes.
    *
-   * @throws MigrationException if the tables differ; nothing is deleted
+   * <p>The old table keeps its schema, so that an outdated instance cannot create it anew. For 30
+   * days it also keeps an empty marker for each row. Once no instance declares the old table, it
+   * may be deleted with {@code deletePrefix}.
+   *
+   * @throws MigrationException with the rows in which the tables differ; nothing is deleted. Write
+   *     each of these rows once more, and call again
    * @throws SchemaException unless {@link #start} has succeeded
    */
   void complete();

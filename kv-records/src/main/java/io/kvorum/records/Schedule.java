@@ -43,20 +43,37 @@ public final class Schedule {
 
   /**
    * Returns the schedule of a cron expression: the five fields of crontab ({@code "30 2 * * MON"}),
-   * the six of Spring, which begin with the second, or a macro such as {@code "@daily"}. {@code "A
-   * || B"} occurs at the times of both expressions.
+   * the six of Spring's {@code CronExpression}, or a macro. Five fields are the minute, hour, day
+   * of the month, month and day of the week. Six fields begin with the second, and allow {@code L},
+   * {@code W} and {@code #}. The macros are {@code "@hourly"}, {@code "@daily"}, {@code
+   * "@midnight"}, {@code "@weekly"}, {@code "@monthly"}, {@code "@yearly"} and {@code "@annually"}.
    *
    * <p>If daylight saving time skips a matching time, it occurs at the moment of the change. If the
    * clocks repeat a matching time, only the first one counts. An expression that matches every hour
-   * of that day keeps its rhythm through both changes.
+   * of that day keeps its rhythm through both changes. Any other, such as {@code "0/5 0-6 * * *"},
+   * pauses for the repeated hour.
    *
-   * <p>Sunday is 0 or 7, and Monday is 1. Quartz numbers the days differently, so use their names.
-   * A step starts again in each hour or day; {@link #every} gives an even interval.
+   * <ul>
+   *   <li>Sunday is 0 or 7, and Monday is 1. Quartz numbers Sunday as 1, so its {@code 2-6} is
+   *       accepted but runs a day late. Write {@code MON-FRI}.
+   *   <li>If both kinds of day are restricted, five fields need either to match, and six need both.
+   *   <li>A step starts again with each larger unit. {@code 0/45} as the minute matches the minutes
+   *       0 and 45; {@link #every} gives an even interval.
+   *   <li>{@code L-28} to {@code L-30} skip a month that is too short for them. Spring finds other
+   *       days there.
+   *   <li>Four forms go beyond Spring: {@code ?} in any field, a step without a start such as
+   *       {@code /5}, and, in six fields, days of the week that wrap around, such as {@code
+   *       FRI-MON}, and {@code L} for Sunday. In Quartz, that {@code L} is Saturday.
+   *   <li>{@code "0 9 * * * || 30 17 * * *"} occurs at the times of both expressions. {@code "0|30
+   *       9|17 * * *"} means the same.
+   * </ul>
    *
    * @throws InvalidArgumentException if the expression is malformed, matches no date, or has a step
    *     that is longer than its field. The day of the month cannot have {@code L} or {@code W} in a
    *     list, or {@code W} after the 27th. If five fields restrict both kinds of day, neither may
-   *     begin with {@code *}
+   *     begin with {@code *}. No other range than the days of the week above may end before it
+   *     starts: {@code NOV-FEB} and {@code FRI-MON/2} are refused. So is Quartz's seventh field,
+   *     the year
    */
   public static Schedule cron(String expression, ZoneId zone) {
     String fields =

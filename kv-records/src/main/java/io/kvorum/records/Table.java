@@ -72,19 +72,40 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Fields</b> may be strings, booleans, primitive and boxed numbers, {@code BigDecimal},
  * {@code BigInteger}, {@code UUID}, {@code byte[]}, enums and the value types of {@code java.time};
  * nested records; and {@code Optional}, {@code List}, {@code Set} and {@code Map} of these. Set
- * elements and map keys must be scalar. A record must be neither generic nor recursive. Any field
- * but the key may be null; a null {@code Optional} is read as empty. Collections are read as
- * unmodifiable.
+ * elements and map keys must be scalar. A record cannot be generic, recursive or polymorphic. Any
+ * field but the key may be null; a null {@code Optional} is read as empty. Collections are read as
+ * unmodifiable. Text must be valid Unicode. {@code substring} can cut an emoji in half, and such a
+ * row is refused with an {@link InvalidArgumentException} that names the field. Cut text at {@link
+ * String#offsetByCodePoints}.
  *
  * <p><b>Versions of the record</b> can use the table at the same time, see {@link Builder#added}. A
- * write keeps the stored fields that its version does not know. They stay at their place: in the
- * same field, under the same map key, or in the unchanged list element. They are deleted with their
- * record, and do not follow a copy of it. A write that edits a list element with such a field, or
- * moves its record, is refused with a {@link SchemaException}. A record that is both edited and
- * moved onto another counts as an edit of that other record.
+ * write keeps the stored fields that its version does not know, as an SQL {@code UPDATE} keeps the
+ * columns that it does not name. These fields stay at their place: in the same field, under the
+ * same map key, or in the unchanged list element. They are deleted with their record, and do not
+ * follow a copy of it. A write that edits a list element with such a field, or moves its record, is
+ * refused with a {@link SchemaException}. A record that is both edited and moved onto another
+ * counts as an edit of that other record. For example, a new version adds {@code discount} to
+ * {@code Line}, and stores an order whose line has a discount. The old version then writes that
+ * order:
+ *
+ * <ul>
+ *   <li>If it changes another field of the order, the discount stays.
+ *   <li>If it appends a line, the old line keeps its discount, and the new line has the default.
+ *   <li>If it removes the line, the discount is deleted with it.
+ *   <li>If it changes the line's quantity, the discount stays in a {@code Map<String, Line>}. In a
+ *       {@code List<Line>} the write is refused, because a list element has no identity other than
+ *       its content.
+ *   <li>If it moves the line to another field or map key, the write is refused.
+ * </ul>
  *
  * <p>A row that this version cannot read, such as one with an unknown enum constant, causes a
- * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws.
+ * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws. The same
+ * holds for a row that a write from outside the table has damaged. {@link #remove} deletes such a
+ * row; run {@code kv tables repair} afterwards.
+ *
+ * <p><b>Conflicts.</b> In a transaction, each write, each read through an index, each count and
+ * each read that finds no row also reads the table's schema. Such a transaction conflicts with an
+ * {@code open} that changes the schema.
  *
  * <p><b>Expiry.</b> Index entries expire with their row. If one table is split over several groups,
  * each group uses its own clock, so an index entry may expire before its row by the difference
@@ -195,7 +216,10 @@ public final class Table<K, R extends Record> {
     return new Table<>(opening, twins, null, options);
   }
 
-  /** Returns the row with this key; null if there is none. */
+  /**
+   * Returns the row with this key; null if there is none. A client needs one request, or two if
+   * there is no such row.
+   */
   public @Nullable R get(K key) {
     return read(
         null,
@@ -214,7 +238,11 @@ public final class Table<K, R extends Record> {
         Objects::nonNull);
   }
 
-  /** Returns the rows with these keys, from one snapshot. Absent keys are left out. */
+  /**
+   * Returns the rows with these keys, from one snapshot and in the order of the keys. Absent keys
+   * are left out. A client needs one request, one more for each further MiB, and one more if a row
+   * is absent.
+   */
   public Map<K, R> getAll(Collection<? extends K> keys) {
     return read(
         null,
@@ -257,8 +285,13 @@ public final class Table<K, R extends Record> {
    * enums by name, and times with a zone or offset by their instant. An index with {@code []} lists
    * a row once for each of its elements in the range.
    *
+   * <p>A stream holds about a MiB of rows at a time. A page holds as many rows as its limit, so
+   * choose a small limit for large rows. A client needs three requests for a page, and more if the
+   * table is split over several groups.
+   *
    * <p>In a transaction, a stream returns each row once, even if the body changes its indexed
-   * fields. It may return rows that the body inserts meanwhile.
+   * fields. It may return rows that the body inserts meanwhile. The commit checks the fetched index
+   * entries, the gaps between them, and their rows.
    *
    * @param index an index that the builder of this table has declared
    * @throws SchemaException if the index was dropped; a read of the listing may throw it, too
@@ -271,9 +304,12 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * Returns the row with these values in a unique index; null if there is none.
+   * Returns the row with these values in a unique index; null if there is none. A client needs one
+   * request, unless the index entry has just changed or the table is split over several groups. In
+   * a transaction, the commit checks the index entry and its row.
    *
-   * @param values one for each field of the index, and none null
+   * @param values one for each field of the index, and none null. To list the rows with a null,
+   *     call {@code entriesBy(index).under((Object) null)}
    */
   public @Nullable R getBy(String index, Object... values) {
     DeclaredIndex declared = declared(index);
@@ -306,9 +342,9 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * Inserts rows in their order, in one transaction. A client checks hundreds of them in one round
-   * trip. The limits of a transaction apply, and index entries count towards them. So load many
-   * rows in batches, such as 1,000 at a time.
+   * Inserts rows in their order, in one transaction. A client needs one or two requests for each
+   * 500 rows, and one for the commit. The limits of a transaction apply, and index entries count
+   * towards them. So load many rows in batches, such as 1,000 at a time.
    *
    * @throws DuplicateKeyException as {@link #insert(Record)} does, also for two of these rows. If
    *     the body of a transaction catches it, the rows before the duplicate stay inserted
@@ -320,6 +356,10 @@ public final class Table<K, R extends Record> {
 
   /**
    * Adds a row, or replaces the row with the same key. The row then never expires.
+   *
+   * <p>The stored fields that this version does not know stay. So to reuse a key for something
+   * else, {@link #remove} the row and insert a new one. A row that is read and then written under
+   * another key has only the fields that this version knows.
    *
    * @throws DuplicateKeyException if another row has the same values in a unique index
    */
@@ -333,7 +373,8 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * As {@link #insertAll}, but writes each row as {@link #put(Record)} does.
+   * As {@link #insertAll}, but writes each row as {@link #put(Record)} does. If the replaced rows
+   * are large, a client needs one or two requests for each MiB of them.
    *
    * @since 0.6
    */
@@ -409,7 +450,25 @@ public final class Table<K, R extends Record> {
    * processes make this call at once. The call returns when the backfill is complete.
    *
    * <p>The action sees each row that exists during the whole backfill, which ends at the row that
-   * was last when it began. It may or may not see rows that are added meanwhile.
+   * was last when it began. It may or may not see rows that are added meanwhile. Rows come in the
+   * order of their keys, but those that are about to expire may come last. Several processes are no
+   * faster than one.
+   *
+   * <p>A call lists the keys at one snapshot, so rows that are inserted meanwhile do not prolong
+   * it. The action always gets the current row. The call takes a newer snapshot once the old one
+   * has left the store's retention, and so does each new call. A newer snapshot includes the rows
+   * that were inserted until then. If one parent key gains rows faster than the action handles
+   * them, choose a retention that is longer than the backfill.
+   *
+   * <p>The {@code onCommit} callbacks of an action run once, in the caller's thread, even if their
+   * step commits after its timeout. They are skipped, with a warning in the log, if the store no
+   * longer knows the outcome of that step. A crash after the commit skips them too.
+   *
+   * <p>The progress is stored under {@code TABLE/backfill/}. So {@code kv export}, {@code kv undo},
+   * a move to another group and the deletion of the table all include it; a file of {@code kv
+   * tables export} does not. An undo may put some rows back while it keeps newer ones. The stored
+   * progress then does not fit all rows, so the backfill may miss a row, or handle it a second
+   * time.
    *
    * @param name identifies the backfill in this table for ever; letters, digits, dots, hyphens and
    *     underscores. With the name of a completed backfill, the call returns at once
@@ -418,9 +477,11 @@ public final class Table<K, R extends Record> {
    * @return the number of rows that this call has handled
    * @throws KvException with the row's key and the cause, if the action throws, if it writes more
    *     for one row than a transaction may, or if a row is unreadable. The next call continues at
-   *     that row. After an exception of the store, too, call again
+   *     that row. In an outage, the call throws once a step has timed out six times. After any
+   *     exception of the store, call again
    * @throws UnavailableException with the row's key, if the action for one row takes longer than
-   *     the store's timeout six times in a row
+   *     the store's timeout six times in a row. For a slow action, open the table on {@link
+   *     ReplicatedKv#withTimeout}
    * @throws IllegalStateException in the body of a transaction
    * @since 0.9
    */
@@ -456,9 +517,9 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * Drops an index for all processes, and deletes its entries. Their lookups in it then fail. A
-   * version that still declares the index builds it again when it opens the table. This call cannot
-   * be part of a transaction.
+   * Drops an index for all processes, and deletes its entries. Their lookups in it then fail, and
+   * it no longer keeps values unique. A version that still declares the index builds it again when
+   * it opens the table. This call cannot be part of a transaction.
    *
    * @return false if there is no such index
    */
@@ -614,15 +675,38 @@ public final class Table<K, R extends Record> {
     }
 
     /**
-     * Declares an index on one or more scalar fields. A field has two more forms, which combine as
-     * in {@code "lower(tags[])"}:
+     * Declares an index on one or more scalar fields. Their type cannot be {@code OffsetTime},
+     * {@code Period}, {@code ZoneId} or {@code ZoneOffset}. An index entry holds the indexed values
+     * and the primary key, and must fit into a key of 64 KiB.
+     *
+     * <p><b>Order.</b> Nulls sort first. Strings sort by code point, decimals by their numeric
+     * value, and times with a zone or offset by their instant. Enums sort by name, so they cannot
+     * bound a range; to sort by rank, index the rank as a number. Floats and doubles sort as in
+     * {@link Double#compare}: {@code -0.0} is a value of its own below {@code 0.0}, and NaN is
+     * last. To treat the two zeros as one, store {@code x + 0.0}, which turns {@code -0.0} into
+     * {@code 0.0}. Or select both with {@code from(-0.0).to(Double.MIN_VALUE)}.
+     *
+     * <p><b>Elements.</b> A field such as {@code "tags[]"} or {@code "lines[].sku"} gives a row an
+     * entry for each different element of a list or set.
      *
      * <ul>
-     *   <li>{@code "tags[]"} or {@code "lines[].sku"} gives a row an entry for each different
-     *       element of a list or set, and at most 1,000. An index can have one {@code []}.
-     *   <li>{@code "lower(email)"} ignores the letter case of a string, also in the values for
-     *       {@link Table#getBy} and in the bounds of a listing.
+     *   <li>An index can have one {@code []}, and cannot cover a map.
+     *   <li>An empty or null collection gives no entry, so the index does not list that row. A null
+     *       element is indexed as null.
+     *   <li>A row can have up to 1,000 entries in one index, which together may take 1 MiB. A write
+     *       or a build beyond that throws {@link InvalidArgumentException}.
+     *   <li>Each added or removed element is a write in the transaction, and in a unique index also
+     *       a read. Changing the row's expiry, or another field of the index, rewrites all entries
+     *       of the row.
      * </ul>
+     *
+     * <p><b>Letter case.</b> {@code "lower(email)"} and {@code "lower(tags[])"} ignore the letter
+     * case of a string, also in the values for {@link Table#getBy} and in the bounds of a listing.
+     * The row keeps its spelling. The mapping is that of Unicode 16, letter by letter, on every JDK
+     * and in every locale. A letter with an accent differs from the plain letter, and text is not
+     * normalized. The German sharp s differs from {@code ss}, and the Turkish dotless i and dotted
+     * capital I differ from {@code i}. To match them, store a folded copy of the text, and index
+     * that.
      */
     public Builder<K, R> index(String name, String... fields) {
       return addIndex(name, false, fields);
@@ -631,7 +715,8 @@ public final class Table<K, R extends Record> {
     /**
      * Declares an index in which no two rows may have the same values. A row with a null or an
      * empty {@code Optional} in one of the fields is never a duplicate. The fields are as in {@link
-     * #index}; with {@code []}, no two rows may share an element.
+     * #index}; with {@code []}, two rows cannot share an element if they are also equal in the
+     * index's other fields. One row may repeat an element.
      */
     public Builder<K, R> uniqueIndex(String name, String... fields) {
       return addIndex(name, true, fields);
@@ -641,10 +726,20 @@ public final class Table<K, R extends Record> {
      * Declares that earlier versions of the record lack a field. An {@code Optional} field needs no
      * declaration.
      *
+     * <p>All rows that lack the field get the same default, so they could collide in a unique
+     * index. {@code open} refuses a default that could cause this, here and in {@link #removed}:
+     *
+     * <ul>
+     *   <li>A default of null is always accepted, because null is never a duplicate.
+     *   <li>If the unique index exists already, any other default is refused, unless the index's
+     *       other fields are unique by themselves.
+     *   <li>A new unique index needs at least one field without such a default, and its build finds
+     *       any duplicates. So one {@code open} can add the field {@code tenant} with the default
+     *       {@code "main"}, and a unique index on {@code tenant} and {@code email}.
+     * </ul>
+     *
      * @param defaultValue the field's value in the rows that those versions create. It is stored,
-     *     and can never change. Under an existing unique index it must be null, unless the other
-     *     fields of the index are unique by themselves. A new unique index needs at least one field
-     *     without such a default
+     *     and can never change
      */
     public Builder<K, R> added(String field, @Nullable Object defaultValue) {
       binder.added(field, defaultValue);
@@ -655,10 +750,15 @@ public final class Table<K, R extends Record> {
      * Declares that a field had another name in earlier versions. Stored rows keep the first name,
      * and neither name can be given to another field.
      *
-     * <p>This also corrects a version that has added {@code to} by mistake, if no index has that
-     * field and no row has another value than its default. {@code open} reads all rows to check
-     * that. Instances of the mistaken version cannot write meanwhile, nor after a successful check
-     * until they open the table again.
+     * <p>If a record gains a field and lacks a stored field of the same type, {@code open} throws
+     * {@link SchemaException} until the stored field is declared as renamed or {@linkplain #removed
+     * removed}. This holds for {@code Optional} fields, and for queues, too.
+     *
+     * <p>This declaration also corrects a version that has added {@code to} by mistake, if no index
+     * has that field and no row has another value than its default. {@code open} reads all rows to
+     * check that. Instances of the mistaken version cannot write meanwhile, nor after a successful
+     * check until they open the table again. If the {@code open} is refused, they can write again
+     * at once; if its process crashes, after 30 seconds.
      */
     public Builder<K, R> renamed(String from, String to) {
       binder.renamed(from, to);
@@ -668,7 +768,7 @@ public final class Table<K, R extends Record> {
     /**
      * Declares that earlier versions have a field that this version lacks. Stored values stay, for
      * a rollback; only a list element that this version edits, or a record that it moves, gets the
-     * default.
+     * default. The values return if the name is used again.
      *
      * @param defaultValue the field's value in the rows that this version creates: a scalar, null
      *     or an empty collection. A field that has a default keeps it
@@ -681,7 +781,15 @@ public final class Table<K, R extends Record> {
     /**
      * Declares that this table takes over the rows of another table of the same store, see {@link
      * Migration}. The first such {@code open} must create this table. Both mappings must be pure
-     * functions.
+     * functions, and the same in all instances. The keys of the two rows must map to each other.
+     *
+     * <p>The two mappings together must not change an old row. To drop a field, declare it as
+     * {@linkplain #removed removed} in the old record. To ignore a difference, such as the scale of
+     * a decimal, normalize it in the old record's constructor.
+     *
+     * <p>The new row may hold more than the old one, such as a further field, or the place at which
+     * a name is split. A write of the old row keeps those values, unless it changes a field that
+     * they map to; a list counts as one value. {@link Migration#rollBack} discards them.
      *
      * @param old the object through which this instance uses the old table
      * @param forward maps an old row to a new one
@@ -709,10 +817,34 @@ public final class Table<K, R extends Record> {
      * Opens the table, and creates it if necessary. Any number of processes may do so at once.
      *
      * <p>Returns when the declared indexes are ready. A new index is built in small transactions
-     * while other processes use the table, so the call takes time in proportion to the rows. If it
-     * fails or the process dies, the next open continues the build. If the record's constructor
-     * computes an indexed value, the build writes it into rows that lack one. It overwrites no
-     * value.
+     * while other processes use the table, so the call takes time in proportion to the rows. The
+     * build logs its progress every ten seconds. If it fails or the process dies, the next open
+     * continues it. Instances that start together all work on the build, so some steps are done
+     * more than once.
+     *
+     * <p><b>Computed fields.</b> An index holds the values that the rows store. But the record's
+     * constructor may compute or normalize a field, for example by trimming a name. This version
+     * then reads an older row with a value that differs from the stored one. The build of an index
+     * on such a field looks at the stored value:
+     *
+     * <ul>
+     *   <li>If it is absent, null, the default or an empty collection, the build stores the
+     *       computed value. That is an ordinary write, which older versions and feeds see. The row
+     *       keeps its other fields and its expiry.
+     *   <li>If it gives the same entry as the computed value, as with {@code lower()}, the row
+     *       stays as it is.
+     *   <li>Otherwise the build is refused. The message names the row, the field, and a backfill
+     *       that would overwrite such values.
+     * </ul>
+     *
+     * <p>The build is also refused if the constructor would make a different record of the filled
+     * row, or if a computed value is too long or a duplicate. It checks all rows before it changes
+     * the first one. A row for which the constructor throws is indexed by its stored values.
+     *
+     * <p>Older versions and the {@code kv} commands, {@code kv tables repair} included, do not run
+     * the new constructor, so they write and index values that it has not normalized. Nor is an
+     * existing index built again when the constructor changes. To store the computed value in such
+     * a row, call {@code update(key, row -> row)}.
      *
      * @param wait how long to wait for the store's first answer, as when the other nodes are still
      *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}

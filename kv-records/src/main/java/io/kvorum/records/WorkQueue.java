@@ -57,7 +57,8 @@ import org.jspecify.annotations.Nullable;
  * strict order.
  *
  * <p>While {@code kv undo} or {@code kv import} has closed the queue, each call that writes throws
- * {@link SchemaException}, and the workers wait.
+ * {@link SchemaException}; reads still work. The workers claim nothing, report the exception in
+ * {@link Workers#failure} once they have work, and go on when the queue opens.
  *
  * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}.
  *
@@ -210,7 +211,10 @@ public final class WorkQueue<J extends Record> {
     return new WorkQueue<>(this, both, transaction);
   }
 
-  /** Adds a job, and returns its {@link Job#id}. */
+  /**
+   * Adds a job, and returns its {@link Job#id}. That is one commit, which reads the queue's schema
+   * and, with an ordering key, the last job of that key.
+   */
   public String enqueue(J payload) {
     return enqueue(payload, Duration.ZERO);
   }
@@ -350,12 +354,18 @@ public final class WorkQueue<J extends Record> {
 
   /**
    * Starts threads that run jobs until they are closed. They share the jobs with the workers of all
-   * other processes. Idle workers wait on a watch, and neither read nor write.
+   * other processes. Idle workers wait on a watch, and neither read nor write. Beyond the jobs that
+   * their threads run, the workers claim up to 256 jobs, and about 4 MiB.
+   *
+   * <p>When they start, the workers scan past the jobs that were finished within the store's
+   * retention. If that exceeds the timeout of a call, they go on in smaller steps, and {@link
+   * Workers#failure} shows the timeouts meanwhile.
    *
    * <p>A handler that ignores the interrupt of its {@linkplain Builder#timeout timeout} or of a
    * lost lease is replaced by a new thread, and goes on beside it. So even one thread may run two
    * handlers at once. If they must never overlap, put the handler's body into a {@code
-   * synchronized} block.
+   * synchronized} block. The wait for its lock counts towards the timeout of the waiting job. A job
+   * with 32 hanging attempts in a process fails there without running.
    *
    * @param threads how many attempts run at once in this process, from 1 to 1,024
    */
@@ -393,7 +403,8 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * Reads the depth and age of the queue. The cost does not grow with the depth.
+   * Reads the depth and age of the queue. The cost does not grow with the depth: a few reads, and a
+   * scan of the running jobs and of the times of the recurring jobs.
    *
    * <p>In the body of a transaction the commit checks this read, so it conflicts with every job
    * that is added or finished meanwhile. Call it on {@link #in} there, which shows the
@@ -624,8 +635,17 @@ public final class WorkQueue<J extends Record> {
      * report@2027-03-01T06:00:00Z}. Occurrences may overlap, unless they have an ordering key.
      *
      * <p>Occurrences that are up to a minute late are all enqueued. After a longer time without
-     * workers, the first missed occurrence stands for all of them. A changed schedule keeps an
-     * occurrence that is already due.
+     * workers, the first missed occurrence stands for all of them, and a warning in the log names
+     * the dropped ones. One commit enqueues up to 128 occurrences.
+     *
+     * <p>If versions declare different schedules, the last {@code open} or {@link
+     * WorkQueue#putRecurring} wins. An occurrence that is already due still runs. A worker that
+     * cannot read a stored schedule logs a warning each minute, and leaves the job to other
+     * instances.
+     *
+     * <p>A worker whose clock is over an hour ahead of the cluster's enqueues occurrences early.
+     * Once its clock is corrected, the next occurrence by the right time is left out, because it
+     * has already run. The schedule resumes with the occurrence after that.
      *
      * <p>The job is stored, and recurs until {@link WorkQueue#removeRecurring} is called, even if
      * no version declares it any more.
@@ -652,8 +672,10 @@ public final class WorkQueue<J extends Record> {
      * <p>A job cannot crash processes for ever. The loss of a process counts as a failure if the
      * job was alone in it, with no other job and no other workers, or if the job's last two
      * processes were lost too. The workers of a node or client hold only one job with such a
-     * history at a time, over all queues. If the last attempt is lost, the job gets one more. Other
-     * lost or interrupted runs count only in {@link Job#attempt}, and never take it to this limit.
+     * history at a time, over all queues, to find the job that kills the process. A process with
+     * several nodes or clients counts as several processes. If the last attempt is lost, the job
+     * gets one more. Other lost or interrupted runs count only in {@link Job#attempt}, and never
+     * take it to this limit.
      */
     public Builder<J> maxAttempts(int attempts) {
       maxAttempts = Preconditions.between(attempts, 1, Integer.MAX_VALUE, "attempts");

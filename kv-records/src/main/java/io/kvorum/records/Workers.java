@@ -25,8 +25,8 @@ public final class Workers implements AutoCloseable {
 
   /**
    * Returns why the workers cannot use the store or the queue at the moment; empty if they can.
-   * They keep trying. The failures of handlers are not reported here, unless so many {@linkplain
-   * #lostThreads threads are lost} that they are no longer replaced.
+   * They keep trying, about once a second. The failures of handlers are not reported here, unless
+   * so many {@linkplain #lostThreads threads are lost} that they are no longer replaced.
    */
   public Optional<Throwable> failure() {
     return threads.failure();

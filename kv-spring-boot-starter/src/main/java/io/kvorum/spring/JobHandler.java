@@ -14,14 +14,25 @@ import java.lang.annotation.Target;
  *
  * <p>The workers start when the application is ready, which is after its runners, and all table and
  * queue beans are open. At shutdown all workers stop claiming at once, before any other bean stops.
- * Running jobs then share the time in {@code kvorum.jobs.grace-period}.
+ * Running jobs then share the time in {@code kvorum.jobs.grace-period}. The workers follow Spring's
+ * {@code Lifecycle}: they stop with the context, and start again after its other beans, also in
+ * {@code restart()}. The node or client keeps running meanwhile.
  *
- * <p>A lazy bean is created at startup if its declared type shows the annotation, or fits a class
- * of the application's packages that has it.
+ * <p>A lazy bean is created at startup if its declared type shows the annotation. A {@code @Bean}
+ * method that returns an interface may hide it. So if a queue bean has no handler, the starter
+ * searches the packages of the {@code @SpringBootApplication} for a class that has a handler, fits
+ * the lazy bean's type, and is no bean yet. If the starter finds no such class, the workers start
+ * when the application first uses the bean, and an invalid handler shows only in the log and the
+ * Actuator endpoint. For a {@code @Bean} method or a class outside those packages, declare the
+ * class as the return type. For a generic class, the declaration gives the payload's type, as in
+ * {@code @Bean Box<Mail>}.
  *
- * <p>The method is called through the bean's proxy, so its advice applies. Startup fails if the
- * proxy cannot override the method, if the method fits no queue, if a queue has two handlers, or if
- * the method is asynchronous.
+ * <p>The method is called through the bean's proxy, so its advice applies. An interface proxy must
+ * declare the method, and a subclass proxy needs a method that is not final. In Kotlin, make the
+ * method {@code open}, or use the {@code spring} compiler plugin.
+ *
+ * <p>Startup fails, with a message that names the method, if the proxy cannot override the method,
+ * if the method fits no queue, if a queue has two handlers, or if the method is asynchronous.
  *
  * @since 0.6
  */

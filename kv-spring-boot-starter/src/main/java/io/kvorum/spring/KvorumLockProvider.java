@@ -27,10 +27,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * ShedLock's locks in a store. A lock ends with its job or after {@code lockAtMostFor}, but never
- * before {@code lockAtLeastFor}. The clock of the log measures these durations. Thread-safe.
+ * before {@code lockAtLeastFor}. The clock of the log measures these durations. A lock can be
+ * extended, and survives the loss of a leader. A job that hangs, or that shutdown does not wait
+ * for, keeps its lock until {@code lockAtMostFor}. The provider passes ShedLock's test suite.
+ * Thread-safe.
  *
  * <p>A call that the store fails throws {@link LockException}, with the cause. An unlock that does
- * not reach the store returns, and is repeated in the background.
+ * not reach the store returns, and is repeated in the background. Without a majority, {@code lock}
+ * and {@code extend} can block for two request timeouts, because they must resolve the unknown
+ * outcome.
+ *
+ * <p>To wrap the starter's provider, for example in {@code KeepAliveLockProvider}, give your {@code
+ * LockProvider} bean an {@code ExtensibleLockProvider} parameter. The starter injects and closes
+ * its provider, and yours remains the only {@code LockProvider} bean.
  */
 public final class KvorumLockProvider implements ExtensibleLockProvider, AutoCloseable {
 

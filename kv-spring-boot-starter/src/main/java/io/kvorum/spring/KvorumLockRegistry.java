@@ -33,7 +33,17 @@ import org.springframework.util.ClassUtils;
  *
  * <p>A lock without a time to live of its own lasts until it is unlocked, or its thread or process
  * has ended. If a lock was lost or has expired, {@code unlock} throws {@link
- * ConcurrentModificationException}.
+ * ConcurrentModificationException}. Re-entry and {@code renewLock} reset a lock's time to live.
+ *
+ * <p>If a thread re-enters a lock that it has lost, {@code tryLock} returns false and {@code lock}
+ * throws {@link ConcurrentModificationException}. Other threads of the process stay blocked until
+ * the holder learns of the loss. {@code LockRegistryLeaderInitiator} does so at its next heartbeat.
+ *
+ * <p>Threads queue in memory in the order of their arrival, and only the first waits in the store.
+ * A process can hold or wait for 10,000 keys, with any number of threads.
+ *
+ * <p>Declare a registry of your own as {@code LockRegistry<?>}, because this class also supports
+ * Spring Integration 6.
  */
 @SuppressWarnings("rawtypes") // the interfaces have no type parameter in Spring Integration 6
 public final class KvorumLockRegistry

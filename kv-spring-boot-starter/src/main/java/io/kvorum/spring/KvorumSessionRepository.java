@@ -57,8 +57,18 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Spring Session's repository on a store. A save is one transaction. A save writes only the changes
- * of its own request, and keeps the changes of concurrent requests. An attribute is read on first
- * access; an attribute that cannot be deserialized is null, and stays in the store.
+ * of its own request, and keeps the changes of concurrent requests, even during a login. A request
+ * that changes no attribute writes only its access time, under 100 bytes. An attribute is read on
+ * first access; an attribute that cannot be deserialized is null, and stays in the store.
+ *
+ * <p>A new id takes effect when it is saved. As with JDBC, {@code changeSessionId} followed by
+ * {@code invalidate} in one request leaves the old id valid.
+ *
+ * <p>Every instance receives each {@code SessionCreatedEvent}, {@code SessionDeletedEvent} and
+ * {@code SessionExpiredEvent}, with the session's attributes, and calls its {@code
+ * HttpSessionListener}s. Listeners run on one thread of the repository, after the commit. Instances
+ * check for expired sessions every two seconds, and delete them ten minutes later. A slow request
+ * that saves within those minutes revives the session, even after its expired event.
  *
  * <p>The setters are those of Spring Session's JDBC repository. Call them before the first session
  * is used; after that the repository is thread-safe. A background thread removes expired sessions
