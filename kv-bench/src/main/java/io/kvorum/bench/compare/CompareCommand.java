@@ -83,9 +83,10 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-tls. --earlier adds kvorum-earlier. With only tpcc, tatp, lists and cold"
-              + " workloads, the default is kvorum and postgres, for the last three also local-sync, and"
-              + " --earlier adds earlier-sync.")
+              + " those before kvorum-tls. With only tpcc, tatp, lists and cold workloads, the default"
+              + " is kvorum and postgres, for the last three also local-sync. --earlier adds the twin"
+              + " of the first one: earlier-sync for kvorum, earlier-local for local-sync, and"
+              + " kvorum-earlier for kvorum-nowal.")
   private List<PeerSystem> wanted =
       Stream.of(PeerSystem.values()).filter(PeerSystem::isDefault).toList();
 
@@ -267,7 +268,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       }
     }
     if (earlier.folder().isPresent() && systems.stream().noneMatch(PeerSystem::isEarlier)) {
-      systems.add(onlyTables ? PeerSystem.EARLIER_SYNC : PeerSystem.KVORUM_EARLIER);
+      systems.add(systems.iterator().next().earlier());
     }
     return systems;
   }

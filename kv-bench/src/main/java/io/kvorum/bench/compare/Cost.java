@@ -16,12 +16,12 @@ enum Cost {
   /** Reported by the device, not by a process. */
   DISK("device bytes, all replicas", true),
   /** Not a cost, but shown with them. */
-  SMALLEST_SHARE("% of the jobs, slowest replica", true),
+  SMALLEST_SHARE("% of the calls, slowest replica", true),
   /** Of the replica or client that used most. It limits a cluster with a host for each. */
   BUSIEST_PROCESSOR("busiest host: us of processor", true),
   /** Of the replicas and the client together. */
   TOTAL_PROCESSOR("all processes: us of processor", true),
-  /** Only the workload derived from TPC-C reports this and the following. */
+  /** Of a transaction's body. Only the workload derived from TPC-C reports the second. */
   RUNS("runs per 100 commits", true),
   READ_ONLY_RUNS("runs per 100 read-only commits", true),
   /** Of all replicas. Only a run that slows reads down reports this and the following. */

@@ -2,13 +2,10 @@
 package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.Workload;
-import io.kvorum.bench.peer.kvorum.KvorumEarlier;
 import io.kvorum.bench.peer.kvorum.KvorumGroups;
 import io.kvorum.bench.peer.kvorum.KvorumLocal;
-import io.kvorum.bench.peer.kvorum.KvorumNosync;
-import io.kvorum.bench.peer.kvorum.KvorumNowal;
+import io.kvorum.bench.peer.kvorum.KvorumPlain;
 import io.kvorum.bench.peer.kvorum.KvorumSharded;
-import io.kvorum.bench.peer.kvorum.KvorumSync;
 import io.kvorum.bench.peer.kvorum.KvorumTls;
 import io.kvorum.bench.peer.kvorum.KvorumWithClient;
 import io.kvorum.bench.peer.postgres.Postgres;
@@ -17,19 +14,20 @@ import org.jspecify.annotations.Nullable;
 
 /** The systems, in the order of the table. */
 enum PeerSystem {
-  KVORUM("kvorum", null, KvorumSync.class.getName(), null),
-  KVORUM_NOSYNC("kvorum-nosync", null, KvorumNosync.class.getName(), null),
-  KVORUM_NOWAL("kvorum-nowal", null, KvorumNowal.class.getName(), null),
+  KVORUM("kvorum", null, KvorumPlain.Sync.class.getName(), null),
+  KVORUM_NOSYNC("kvorum-nosync", null, KvorumPlain.Nosync.class.getName(), null),
+  KVORUM_NOWAL("kvorum-nowal", null, KvorumPlain.Nowal.class.getName(), null),
   KVORUM_GROUPS("kvorum-groups", null, KvorumGroups.class.getName(), null),
   RHEAKV("rheakv", "rheakv", "io.kvorum.bench.peer.rheakv.RheaKv", null),
   ETCD("etcd", "etcd", "io.kvorum.bench.peer.etcd.Etcd", "etcd"),
   KVORUM_TLS("kvorum-tls", null, KvorumTls.class.getName(), null),
   KVORUM_CLIENT("kvorum-client", null, KvorumWithClient.class.getName(), null),
   POSTGRES("postgres", null, Postgres.class.getName(), "setpriv"),
-  KVORUM_EARLIER("kvorum-earlier", null, KvorumEarlier.class.getName(), null),
-  EARLIER_SYNC("earlier-sync", null, KvorumEarlier.Sync.class.getName(), null),
+  KVORUM_EARLIER("kvorum-earlier", null, KvorumPlain.Nowal.class.getName(), null),
+  EARLIER_SYNC("earlier-sync", null, KvorumPlain.Sync.class.getName(), null),
+  EARLIER_LOCAL("earlier-local", null, KvorumLocal.Sync.class.getName(), null),
   KVORUM_SHARDED("kvorum-sharded", null, KvorumSharded.class.getName(), null),
-  KVORUM_FULL("kvorum-full", null, KvorumSync.class.getName(), null),
+  KVORUM_FULL("kvorum-full", null, KvorumPlain.Sync.class.getName(), null),
   KVORUM_LOCAL("kvorum-local", null, KvorumLocal.class.getName(), null),
   LOCAL_SYNC("local-sync", null, KvorumLocal.Sync.class.getName(), null);
 
@@ -98,7 +96,16 @@ enum PeerSystem {
 
   /** Whether the system runs on the jars of an earlier release. */
   boolean isEarlier() {
-    return this == KVORUM_EARLIER || this == EARLIER_SYNC;
+    return this == KVORUM_EARLIER || this == EARLIER_SYNC || this == EARLIER_LOCAL;
+  }
+
+  /** The system of an earlier release with the settings of this one, or else with the nearest. */
+  PeerSystem earlier() {
+    return switch (this) {
+      case LOCAL_SYNC -> EARLIER_LOCAL;
+      case KVORUM, KVORUM_FULL, KVORUM_SHARDED, POSTGRES -> EARLIER_SYNC;
+      default -> KVORUM_EARLIER;
+    };
   }
 
   /** Its name on the command line and in tables. */

@@ -7,6 +7,7 @@ import io.kvorum.bench.delay.DelayedHosts;
 import io.kvorum.bench.delay.Held;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.driver.RoundPart;
 import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.SharedRound;
 import io.kvorum.bench.driver.TpccDriver;
@@ -193,7 +194,7 @@ final class RunningSystem implements AutoCloseable {
       double used = cost.between(of(payers, before), of(payers, after));
       costs.put(cost, used / result.operations());
     }
-    if (placement.isSpread(load.workload()) && load.workload().isJobs()) {
+    if (shared.parts().size() > 1) {
       long fewest =
           shared.parts().stream().mapToLong(part -> part.result().operations()).min().orElseThrow();
       costs.put(Cost.SMALLEST_SHARE, 100.0 * fewest / result.operations());
@@ -204,6 +205,11 @@ final class RunningSystem implements AutoCloseable {
             .summaryStatistics();
     costs.put(Cost.BUSIEST_PROCESSOR, micros.getMax() / result.operations());
     costs.put(Cost.TOTAL_PROCESSOR, micros.getSum() / result.operations());
+    long runs = runs(after) - runs(before);
+    if (runs > 0) {
+      costs.put(
+          Cost.RUNS, 100.0 * runs / shared.parts().stream().mapToLong(RoundPart::succeeded).sum());
+    }
     if (load.workload().isTpcc()) {
       Counts counts = counts();
       costs.put(Cost.RUNS, 100 * counts.runsPerCommit(countsBefore, Kind.values()));
@@ -220,6 +226,10 @@ final class RunningSystem implements AutoCloseable {
     }
     costs.values().removeIf(cost -> !Double.isFinite(cost));
     return new Measured(result, costs, packets, fsyncs, disturbance);
+  }
+
+  private static long runs(List<Usage> usage) {
+    return usage.stream().mapToLong(Usage::runs).sum();
   }
 
   private List<PeerProcess> callers(

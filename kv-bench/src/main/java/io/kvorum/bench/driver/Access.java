@@ -13,6 +13,8 @@ public enum Access {
   ADD(true),
   /** See {@link Target#merge}. */
   MERGE(true),
+  /** See {@link Target#transfer}. */
+  TRANSFER(true),
   /** See {@link Target#lockAndRelease}. */
   LOCK(true),
   /** See {@link Target#get}. */

@@ -52,6 +52,13 @@ sealed interface Request {
     }
   }
 
+  record Transfer(long from, long to, int waitMillis) implements Request {
+    @Override
+    public CompletableFuture<?> send(Target target) {
+      return target.transfer(from, to, waitMillis);
+    }
+  }
+
   record Lock(String name) implements Request {
     @Override
     public CompletableFuture<?> send(Target target) {

@@ -47,23 +47,13 @@ final class Requests {
       case MANY_LOCKS -> new Request.Lock("any-" + random.nextInt(keys.loaded()));
       case TABLE_INSERT -> new Request.InsertRow();
       case TABLE_LOOKUP -> new Request.LookUpRow(random.nextInt(keys.loaded()));
-      case JOBS,
-          SLOW_JOBS,
-          TPCC,
-          TPCC_FOLLOWERS,
-          TPCC_SPREAD,
-          TPCC_CLIENT,
-          TATP,
-          TATP_CLIENT,
-          TATP_GET,
-          TATP_GET_BY,
-          LISTS,
-          COLD_GET,
-          COLD_GET_CLIENT,
-          COLD_UPDATE,
-          COLD_READ_10,
-          COLD_UPDATE_500,
-          COLD_PAGE ->
+      case TRANSFER_2 -> transfer(2, 0);
+      case TRANSFER_6 -> transfer(6, 0);
+      case TRANSFER_30 -> transfer(30, 0);
+      case SLOW_TRANSFER_2 -> transfer(2, 2);
+      case SLOW_TRANSFER_6 -> transfer(6, 2);
+      case SLOW_TRANSFER_30 -> transfer(30, 2);
+      default ->
           throw new IllegalStateException(
               "the workload " + workload + " cannot be run as single requests");
     };
@@ -75,6 +65,11 @@ final class Requests {
 
   private Request update() {
     return new Request.Put(popular(), value());
+  }
+
+  private Request transfer(int accounts, int waitMillis) {
+    int from = random.nextInt(accounts);
+    return new Request.Transfer(from, (from + random.nextInt(1, accounts)) % accounts, waitMillis);
   }
 
   private Request batch() {

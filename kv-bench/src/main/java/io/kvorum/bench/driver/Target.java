@@ -84,6 +84,16 @@ public interface Target extends AutoCloseable {
     return notOffered(Access.MERGE);
   }
 
+  /** Reads two accounts, waits, and moves one unit between them; retries until it succeeds. */
+  default CompletableFuture<?> transfer(long from, long to, int waitMillis) {
+    return notOffered(Access.TRANSFER);
+  }
+
+  /** How often the bodies of transfers, merges and compare-and-sets have run, or 0. */
+  default long runs() {
+    return 0;
+  }
+
   /** Waits for a lock and releases it at once. Each call is a holder of its own. */
   default CompletableFuture<?> lockAndRelease(String name) {
     return notOffered(Access.LOCK);

@@ -56,6 +56,14 @@ public enum Workload {
   SLOW_JOBS("jobs-10ms"),
   /** As {@link #PUT}, with 4,096 random bytes. Other workloads of the run then meet such values. */
   PUT_4K("put-4k"),
+  /** A transaction reads two of so many accounts, and writes both. */
+  TRANSFER_2("transfer-2"),
+  TRANSFER_6("transfer-6"),
+  TRANSFER_30("transfer-30"),
+  /** As {@link #TRANSFER_2} and the following, with bodies that wait for 2 ms after their reads. */
+  SLOW_TRANSFER_2("transfer-2-2ms"),
+  SLOW_TRANSFER_6("transfer-6-2ms"),
+  SLOW_TRANSFER_30("transfer-30-2ms"),
   /** Transactions derived from TPC-C. The callers are terminals at the leader. */
   TPCC("tpcc"),
   /** As {@link #TPCC}, with terminals at all followers. */
@@ -177,6 +185,8 @@ public enum Workload {
       case COLD_UPDATE, COLD_READ_10, COLD_UPDATE_500 -> EnumSet.of(Access.COLD, Access.COLD_READ);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
+      case TRANSFER_2, TRANSFER_6, TRANSFER_30 -> EnumSet.of(Access.TRANSFER);
+      case SLOW_TRANSFER_2, SLOW_TRANSFER_6, SLOW_TRANSFER_30 -> EnumSet.of(Access.TRANSFER);
       case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);
       case GET, YCSB_C -> EnumSet.of(Access.GET);
       case FOLLOWER_GET -> EnumSet.of(Access.FOLLOWER_GET);

@@ -129,7 +129,8 @@ public final class PeerMain {
         } else if (question.write()) {
           driver.load();
         }
-        answer(PeerLine.state(new PeerLine.State(target.leads(), meter.read(), tpcc.counts())));
+        Usage usage = meter.read(target.runs());
+        answer(PeerLine.state(new PeerLine.State(target.leads(), usage, tpcc.counts())));
       } catch (LoadFailedException | IllegalStateException e) {
         answer(PeerLine.failed(e));
       }

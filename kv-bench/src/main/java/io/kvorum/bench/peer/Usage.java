@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param javaThreads that are alive now
  * @param allThreads of its process now, also those of the JVM and of RocksDB; 0 where the system
  *     does not report it
+ * @param runs see {@link io.kvorum.bench.driver.Target#runs}
  */
 public record Usage(
     long processorMicros,
@@ -20,4 +21,5 @@ public record Usage(
     long allocatedBytes,
     @Nullable Long sentBytes,
     int javaThreads,
-    int allThreads) {}
+    int allThreads,
+    long runs) {}

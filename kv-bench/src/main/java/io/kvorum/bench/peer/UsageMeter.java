@@ -42,7 +42,7 @@ final class UsageMeter {
 
   private long allocated;
 
-  Usage read() throws IOException {
+  Usage read(long runs) throws IOException {
     long compilers = compilerMicros(OWN_THREADS);
     long processor = processorMicros() + endedMicros() - compilers;
     int javaThreads = ManagementFactory.getThreadMXBean().getThreadCount();
@@ -53,7 +53,8 @@ final class UsageMeter {
         allocatedBytes(),
         sentBytes(),
         javaThreads,
-        allThreads == null ? 0 : allThreads.length);
+        allThreads == null ? 0 : allThreads.length,
+        runs);
   }
 
   private static Stream<ProcessHandle> processes() {

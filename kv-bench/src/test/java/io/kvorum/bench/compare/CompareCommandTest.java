@@ -110,6 +110,35 @@ final class CompareCommandTest {
     }
   }
 
+  @Test
+  void hotKeysReportTheirRunsAndTheSlowestReplicasShare(@TempDir Path folder) throws Exception {
+    int exit =
+        run(
+            "--systems=kvorum-nowal",
+            "--workloads=transfer-2-2ms,merge",
+            "--keys=1000",
+            "--in-flight=6",
+            "--rounds=1",
+            "--seconds=1",
+            "--warmup=0",
+            "--dir=" + folder,
+            "--out=" + folder);
+
+    assertThat(exit).as(err.toString()).isZero();
+    SystemResult system =
+        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class)
+            .systems()
+            .get(0);
+    assertThat(system.results()).extracting(CaseResult::errors).containsExactly(0L, 0L);
+    CaseResult transfers = system.results().get(0);
+    LoadCase merges = system.results().get(1).load();
+    assertThat(transfers.sinceSent().p50()).isGreaterThanOrEqualTo(2_000);
+    assertThat(system.of(transfers.load(), Cost.RUNS).orElseThrow()).isGreaterThan(100);
+    assertThat(system.of(transfers.load(), Cost.SMALLEST_SHARE)).isEmpty();
+    assertThat(system.of(merges, Cost.RUNS).orElseThrow()).isGreaterThan(100);
+    assertThat(system.of(merges, Cost.SMALLEST_SHARE).orElseThrow()).isBetween(0.0, 100.0 / 3);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "--spread, 0, 0",
@@ -196,7 +225,9 @@ final class CompareCommandTest {
         "--workloads=tpcc --systems=kvorum-full --in-flight=32 | [kvorum-full] | tpcc, 32 terminals",
         "--workloads=tatp --earlier=jars | [kvorum, postgres, local-sync, earlier-sync] | tatp, 18 terminals",
         "--workloads=cold-read-10 | [kvorum, postgres, local-sync] | cold-read-10, 32 terminals",
-        "--systems=kvorum --earlier=jars | [kvorum, kvorum-earlier] | put, 1 in flight"
+        "--systems=kvorum --earlier=jars | [kvorum, earlier-sync] | put, 1 in flight",
+        "--systems=kvorum-nowal --earlier=jars | [kvorum-nowal, kvorum-earlier] | put, 1 in flight",
+        "--systems=local-sync --earlier=jars | [local-sync, earlier-local] | put, 1 in flight"
       })
   void terminalsHaveTheirOwnDefaults(String options, String systems, String firstCase) {
     CompareCommand command = new CompareCommand();

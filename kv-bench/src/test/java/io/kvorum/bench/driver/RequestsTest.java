@@ -71,6 +71,18 @@ final class RequestsTest {
   }
 
   @Test
+  void transfersAreBetweenAllPairsOfDifferentAccounts() {
+    Requests requests = new Requests(Workload.SLOW_TRANSFER_6, new KeySpace(KEYS), 3);
+    Set<Request.Transfer> transfers = new HashSet<>();
+    for (int i = 0; i < DRAWS; i++) {
+      transfers.add((Request.Transfer) requests.next());
+    }
+    assertThat(transfers)
+        .hasSize(6 * 5)
+        .allMatch(each -> each.from() != each.to() && each.waitMillis() == 2);
+  }
+
+  @Test
   void insertsAreOfNewKeys() {
     KeySpace keys = new KeySpace(KEYS);
     assertThat(keys.fresh()).isEqualTo(KeySpace.key(KEYS));

@@ -23,6 +23,6 @@ final class IdleCostTest {
   }
 
   private static Usage usage(long micros, int threads) {
-    return new Usage(micros, 0, 0, null, threads, threads + 15);
+    return new Usage(micros, 0, 0, null, threads, threads + 15, 0);
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.bench.cold.Archive;
@@ -30,6 +31,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Kvorum, called through its public interface. */
@@ -38,8 +42,9 @@ abstract class KvTarget implements Target {
   private static final Duration LEASE = Duration.ofSeconds(10);
   private static final Duration LOCK_WAIT = Duration.ofMinutes(1);
 
-  /* For calls that block: the release of a lock, and a lookup. */
+  /* For calls that block: the release of a lock, a lookup and a transfer. */
   private final ExecutorService holders = Executors.newCachedThreadPool();
+  private final LongAdder runs = new LongAdder();
   private @Nullable Lease lease; // guarded by this
   private @Nullable RecordLoads records; // guarded by this
 
@@ -51,7 +56,8 @@ abstract class KvTarget implements Target {
 
   /** The measured software, for the reader of a report. */
   protected static String version() {
-    return Versions.of("kvorum")
+    String jar = KvorumReplica.jar(); // that of an earlier release, or none in a source tree
+    return (jar.endsWith(".jar") ? jar.replaceAll("kv-raft-|[.]jar", "") : Versions.of("kvorum"))
         + ", Ratis "
         + Versions.of("ratis")
         + ", RocksDB "
@@ -78,6 +84,7 @@ abstract class KvTarget implements Target {
   public CompletableFuture<?> compareAndSet(List<byte[]> keys, byte[] value) {
     return kv().transactAsync(
             transaction -> {
+              runs.increment();
               for (byte[] key : keys) {
                 transaction.get(key);
               }
@@ -96,7 +103,30 @@ abstract class KvTarget implements Target {
   @Override
   public CompletableFuture<?> merge(String key) {
     KvMap<String, Long> numbers = kv().map("merged/", Codec.utf8(), Codec.int64());
-    return kv().transactAsync(transaction -> numbers.in(transaction).merge(key, 1L, Long::sum));
+    return kv().transactAsync(
+            transaction -> {
+              runs.increment();
+              return numbers.in(transaction).merge(key, 1L, Long::sum);
+            });
+  }
+
+  @Override
+  public CompletableFuture<?> transfer(long from, long to, int waitMillis) {
+    KvMap<Long, Long> accounts = kv().map("accounts/", Codec.int64(), Codec.int64());
+    Function<Transaction, ?> body =
+        transaction -> {
+          runs.increment();
+          accounts.in(transaction).merge(from, -1L, Long::sum);
+          accounts.in(transaction).merge(to, 1L, Long::sum);
+          LockSupport.parkNanos(waitMillis * 1_000_000L);
+          return null;
+        };
+    return CompletableFuture.runAsync(() -> kv().transact(body), holders);
+  }
+
+  @Override
+  public long runs() {
+    return runs.sum();
   }
 
   @Override

@@ -57,7 +57,16 @@ final class EtcdTarget implements Target {
 
   @Override
   public Set<Access> offers() {
-    return EnumSet.complementOf(EnumSet.of(Access.LEASE_GET));
+    return EnumSet.of(
+        Access.PUT,
+        Access.BATCH,
+        Access.COMPARE_AND_SET,
+        Access.ADD,
+        Access.MERGE,
+        Access.LOCK,
+        Access.GET,
+        Access.FOLLOWER_GET,
+        Access.SCAN);
   }
 
   @Override

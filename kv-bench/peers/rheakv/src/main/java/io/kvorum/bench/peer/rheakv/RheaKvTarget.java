@@ -31,8 +31,13 @@ final class RheaKvTarget implements Target {
 
   @Override
   public Set<Access> offers() {
-    return EnumSet.complementOf(
-        EnumSet.of(Access.LEASE_GET, Access.ADD, Access.MERGE, Access.LOCK));
+    return EnumSet.of(
+        Access.PUT,
+        Access.BATCH,
+        Access.COMPARE_AND_SET,
+        Access.GET,
+        Access.FOLLOWER_GET,
+        Access.SCAN);
   }
 
   @Override
