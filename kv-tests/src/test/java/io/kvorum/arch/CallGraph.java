@@ -25,7 +25,8 @@ import org.objectweb.asm.Type;
  *
  * <p>A call of one of these classes' types may reach each implementation, lambdas included. A
  * lambda of any other type runs where it is passed to a collection, a stream or a future, or to a
- * method that calls that type.
+ * method that calls that type. In a class that uses a ConcurrentHashMap, each {@code compute} of a
+ * map runs its lambda inside a monitor.
  */
 final class CallGraph {
 
@@ -49,11 +50,15 @@ final class CallGraph {
   private final Map<Method, List<Method>> lambdas = new HashMap<>();
   private final Map<Method, List<Method>> resolved = new HashMap<>();
   private final List<Passed> passed = new ArrayList<>();
+  private final Set<String> withLockingMaps = new HashSet<>();
 
   CallGraph(Collection<byte[]> classFiles) {
     classFiles.forEach(file -> new ClassReader(file).accept(new Reader(), ClassReader.SKIP_FRAMES));
     for (Passed each : passed.stream().filter(this::runsAtOnce).toList()) {
-      callsOf(each.from).add(new Call(each.lambda.body, each.to.line, each.to.isInMonitor));
+      boolean isComputed =
+          each.to.target.name.startsWith("compute") && withLockingMaps.contains(each.from.owner);
+      callsOf(each.from)
+          .add(new Call(each.lambda.body, each.to.line, each.to.isInMonitor || isComputed));
     }
   }
 
@@ -185,6 +190,9 @@ final class CallGraph {
           isSynchronized || open.stream().anyMatch(range -> ofMonitors.contains(range.handler));
       Call call = new Call(new Method(owner, name, descriptor), line, isInMonitor);
       found.add(call);
+      if (owner.equals("java/util/concurrent/ConcurrentHashMap")) {
+        withLockingMaps.add(method.owner);
+      }
       for (Lambda lambda : List.copyOf(made)) {
         if (descriptor.substring(0, descriptor.indexOf(')')).contains(lambda.type + ";")) {
           made.remove(lambda);

@@ -22,11 +22,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.regex.Pattern;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.slf4j.Logger;
 
 /**
@@ -43,6 +45,8 @@ final class MonitorRules {
               ".*\\.wait",
               "java/lang/Thread\\.(sleep|join)",
               "org/slf4j/Logger\\.(trace|debug|info|warn|error)", // an appender has a lock
+              // Netty takes a lock for a buffer, and gRPC may run the tasks of other threads.
+              "org/apache/ratis/thirdparty/io/grpc/.*",
               "java/util/concurrent/("
                   + String.join(
                       "|",
@@ -120,7 +124,8 @@ final class MonitorRules {
 
     assertThat(parksInMonitors(injected).keySet())
         .map(method -> method.substring(method.indexOf('.') + 1))
-        .containsExactly("completes", "locksInALambda", "logs", "schedules", "takesAStep");
+        .containsExactly(
+            "completes", "computes", "locksInALambda", "logs", "schedules", "sends", "takesAStep");
   }
 
   interface Step {
@@ -129,6 +134,15 @@ final class MonitorRules {
 
   static final class Injected {
     final Step step = () -> Thread.sleep(1);
+    final Map<Future<?>, Object> results = new ConcurrentHashMap<>();
+
+    void computes(CompletableFuture<?> future) {
+      results.computeIfAbsent(future, missing -> future.join());
+    }
+
+    synchronized void sends(StreamObserver<String> stream) {
+      stream.onNext("");
+    }
 
     synchronized void takesAStep() throws InterruptedException {
       step.take();

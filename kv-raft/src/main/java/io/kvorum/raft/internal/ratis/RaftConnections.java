@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.Keepalive;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -40,8 +41,9 @@ final class RaftConnections {
 
   private final String self;
   private final Dialling dialling;
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private final Map<String, String> named = new HashMap<>(); // addresses, as the log has them
   private final Map<String, String> reached = new HashMap<>(); // to which connections lead
   private final Map<Line, ManagedChannel> channels = new HashMap<>();
@@ -70,7 +72,7 @@ final class RaftConnections {
    */
   void named(String replica, String address, boolean isCurrent) {
     String before;
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       reached.putIfAbsent(replica, address);
       before = named.put(replica, address);
     }
@@ -81,7 +83,7 @@ final class RaftConnections {
 
   /** Connects to a replica at this address from now on, regardless of the settings and the log. */
   void follow(String replica, String address) {
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (address.equals(reached.put(replica, address))) {
         return;
       }
@@ -93,14 +95,18 @@ final class RaftConnections {
    * Where a replica is reached: the settings may name a newer address than the log does. Null if
    * neither has named it.
    */
-  synchronized @Nullable String address(String replica) {
-    return reached.get(replica);
+  @Nullable String address(String replica) {
+    try (var held = mutex.hold()) {
+      return reached.get(replica);
+    }
   }
 
   /** The shared connection to a replica. Its user moves to the next one once it is shut down. */
-  synchronized ManagedChannel to(String replica, Use use) {
-    return channels.computeIfAbsent(
-        new Line(replica, use, 0), line -> dial(replica, MAX_ANSWER_BYTES));
+  ManagedChannel to(String replica, Use use) {
+    try (var held = mutex.hold()) {
+      return channels.computeIfAbsent(
+          new Line(replica, use, 0), line -> dial(replica, MAX_ANSWER_BYTES));
+    }
   }
 
   /** Begins to connect to a replica, ahead of the first message. */
@@ -113,21 +119,25 @@ final class RaftConnections {
   }
 
   /** A connection for one copy of a checkpoint; the caller shuts it down. */
-  synchronized ManagedChannel forCopy(String replica) {
-    channels.values().removeIf(ManagedChannel::isShutdown);
-    int number = 0;
-    while (channels.containsKey(new Line(replica, Use.COPY, number))) {
-      number++;
+  ManagedChannel forCopy(String replica) {
+    try (var held = mutex.hold()) {
+      channels.values().removeIf(ManagedChannel::isShutdown);
+      int number = 0;
+      while (channels.containsKey(new Line(replica, Use.COPY, number))) {
+        number++;
+      }
+      ManagedChannel channel = dial(replica, MAX_ANSWER_BYTES);
+      channels.put(new Line(replica, Use.COPY, number), channel);
+      return channel;
     }
-    ManagedChannel channel = dial(replica, MAX_ANSWER_BYTES);
-    channels.put(new Line(replica, Use.COPY, number), channel);
-    return channel;
   }
 
-  private synchronized ManagedChannel dial(String replica, int longestAnswer) {
-    String address = Objects.requireNonNull(reached.get(replica), replica);
-    ManagedChannel channel = GrpcNetwork.channel(address, longestAnswer, dialling.to(address));
-    return closed ? channel.shutdownNow() : channel;
+  private ManagedChannel dial(String replica, int longestAnswer) {
+    try (var held = mutex.hold()) {
+      String address = Objects.requireNonNull(reached.get(replica), replica);
+      ManagedChannel channel = GrpcNetwork.channel(address, longestAnswer, dialling.to(address));
+      return closed ? channel.shutdownNow() : channel;
+    }
   }
 
   /** Replaces the connections to a replica. A vote or a copy that is under way goes on. */
@@ -138,7 +148,7 @@ final class RaftConnections {
   /* Not under the lock: the listeners of the streams run. */
   private void end(Predicate<Line> chosen, Consumer<ManagedChannel> shutdown) {
     List<ManagedChannel> ended;
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       ended = channels.keySet().stream().filter(chosen).map(channels::get).toList();
       channels.keySet().removeIf(chosen);
     }
@@ -154,7 +164,7 @@ final class RaftConnections {
     end(line -> !peers.contains(line.peer()) && line.isShared(), ManagedChannel::shutdown);
     keepalives.keySet().removeIf(line -> !peers.contains(line.peer()));
     Map<Line, ManagedChannel> open;
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       channels.values().removeIf(ManagedChannel::isShutdown);
       open = Map.copyOf(channels);
     }
@@ -178,7 +188,7 @@ final class RaftConnections {
 
   /** Ends all connections, and the streams on them. */
   void close() {
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       closed = true;
     }
     end(line -> true, ManagedChannel::shutdownNow);

@@ -50,7 +50,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -106,7 +106,9 @@ public final class RemoteCluster implements AutoCloseable {
   private final Observation observation;
 
   // written under mutex
-  private final Map<String, RemoteGroup> additional = new ConcurrentHashMap<>();
+
+  /* A ConcurrentHashMap would dial inside a monitor. */
+  private final Map<String, RemoteGroup> additional = new ConcurrentSkipListMap<>();
   private volatile @Nullable RemoteGroup first;
   private volatile @Nullable CatalogRoutes routes;
 

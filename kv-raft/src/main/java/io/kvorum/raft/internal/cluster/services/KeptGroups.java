@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +35,9 @@ public final class KeptGroups implements GroupsArchiver.Groups {
   private final ClusterMonitor monitor;
   private final @Nullable Path folder;
   private final Duration timeout;
-  private final Map<String, Archivable> remote = new ConcurrentHashMap<>();
+
+  /* A ConcurrentHashMap would dial inside a monitor. */
+  private final Map<String, Archivable> remote = new ConcurrentSkipListMap<>();
   private @Nullable Set<String> last; // the result of names()
 
   /**

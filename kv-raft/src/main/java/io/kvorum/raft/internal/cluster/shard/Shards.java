@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.cluster.shard;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupClient;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -62,7 +64,10 @@ final class Shards implements ShardDirectory, AutoCloseable {
   private final DistributedBackend backend;
   private final CatalogRoutes routes;
   private final Map<String, Shard> known = new ConcurrentHashMap<>();
-  private final Map<String, RemoteGroup> far = new ConcurrentHashMap<>();
+
+  /* A ConcurrentHashMap would dial inside a monitor. The mutex opens each group once. */
+  private final Map<String, RemoteGroup> far = new ConcurrentSkipListMap<>();
+  private final Mutex opening = new Mutex();
   private final TimestampSource globalTimestamps;
   private final Snapshots snapshots;
   private final TimestampPush pushes;
@@ -190,7 +195,12 @@ final class Shards implements ShardDirectory, AutoCloseable {
 
   /** A group as its replicas on other nodes answer. */
   RemoteGroup far(String name) {
-    RemoteGroup group = far.computeIfAbsent(name, elsewhere);
+    RemoteGroup group = far.get(name);
+    if (group == null) {
+      try (var held = opening.hold()) {
+        group = far.computeIfAbsent(name, elsewhere);
+      }
+    }
     if (closed) { // a node's own replicas close later, and their calls then come here
       group.close();
     }

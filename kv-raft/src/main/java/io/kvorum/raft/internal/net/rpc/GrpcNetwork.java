@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -80,8 +81,9 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     private final PeerStream work;
     private final PeerStream writes;
     private final PeerStream brief;
-    private @Nullable PeerStream bulk; // guarded by this
-    private @Nullable PeerStream leases; // guarded by this
+    private final Mutex mutex = new Mutex();
+    private @Nullable PeerStream bulk; // guarded by mutex
+    private @Nullable PeerStream leases; // guarded by mutex
 
     Streams(Dialling dialling, String address, int longestMessage, Consumer<Throwable> ended) {
       this.dialling = dialling;
@@ -138,19 +140,27 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
       return method == PeerProtocol.QUICK ? quick : work;
     }
 
-    private synchronized PeerStream bulk() {
-      bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
-      return bulk;
+    private PeerStream bulk() {
+      try (var held = mutex.hold()) {
+        bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
+        return bulk;
+      }
     }
 
     /* In a stream of their own, renewals do not wait behind thousands of forwarded writes. */
-    private synchronized PeerStream leases() {
-      leases = leases == null ? open(PeerProtocol.WORK) : leases;
-      return leases;
+    private PeerStream leases() {
+      try (var held = mutex.hold()) {
+        leases = leases == null ? open(PeerProtocol.WORK) : leases;
+        return leases;
+      }
     }
 
-    private synchronized List<PeerStream> streams() {
-      return Stream.of(quick, work, writes, brief, bulk, leases).filter(Objects::nonNull).toList();
+    private List<PeerStream> streams() {
+      try (var held = mutex.hold()) {
+        return Stream.of(quick, work, writes, brief, bulk, leases)
+            .filter(Objects::nonNull)
+            .toList();
+      }
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
+import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -65,9 +66,9 @@ final class PeerLink {
   private final PeerRequest probe;
   private final long silenceMillis;
   private final Ticker ticker;
-  private final Object lock = new Object();
+  private final Mutex mutex = new Mutex();
 
-  // guarded by lock
+  // guarded by mutex
   private @Nullable Connection current;
   private long retryAtNanos;
   private @Nullable String problem;
@@ -183,7 +184,7 @@ final class PeerLink {
    */
   void poll() {
     Connection connection;
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       connection = current;
     }
     if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
@@ -198,7 +199,7 @@ final class PeerLink {
    * long ago to tell.
    */
   Optional<String> problem() {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
           ? Optional.ofNullable(problem)
           : Optional.empty();
@@ -207,7 +208,7 @@ final class PeerLink {
 
   /** See {@link PeerLinks#needsProbe}. */
   boolean needsProbe() {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       return current == null
           || (current.owed.get() == 0
               && (problem != null || ticker.nanos() - current.heardNanos > PROOF_NANOS));
@@ -216,7 +217,7 @@ final class PeerLink {
 
   /** See {@link PeerLinks#isSending}. */
   boolean isSending() {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       return current != null && current.isSending();
     }
   }
@@ -227,14 +228,14 @@ final class PeerLink {
   }
 
   boolean isClosed() {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       return end != null;
     }
   }
 
   void close(String why) {
     Connection last;
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       end = why;
       last = current;
       current = null;
@@ -292,7 +293,7 @@ final class PeerLink {
   }
 
   private void noteError(@Nullable String why) {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       problem = why;
       if (why != null) {
         retryAtNanos = ticker.nanos();
@@ -301,7 +302,7 @@ final class PeerLink {
   }
 
   private Connection connection() throws NeverSentException {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       if (end != null) {
         throw new NeverSentException(end, null);
       }
@@ -316,7 +317,7 @@ final class PeerLink {
   }
 
   private void failed(Connection connection, Throwable cause) {
-    synchronized (lock) {
+    try (var held = mutex.hold()) {
       if (current != connection) {
         return;
       }

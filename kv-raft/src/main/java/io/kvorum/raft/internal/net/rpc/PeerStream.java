@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
+import io.kvorum.api.internal.call.Mutex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,8 +24,9 @@ final class PeerStream {
 
   private final Consumer<Throwable> whenEnded;
   private final StreamObserver<Envelope> out;
+  private final Mutex mutex = new Mutex();
 
-  // guarded by this
+  // guarded by mutex
   private final Map<Long, CompletableFuture<ByteString>> open = new HashMap<>();
   private long last;
   private @Nullable Throwable end;
@@ -45,7 +47,7 @@ final class PeerStream {
   CompletableFuture<ByteString> ask(ByteString request) {
     CompletableFuture<ByteString> answer = new CompletableFuture<>();
     long number;
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (end != null) {
         return CompletableFuture.failedFuture(new NeverSentException("the stream has ended", end));
       }
@@ -62,18 +64,22 @@ final class PeerStream {
     return answer;
   }
 
-  private synchronized @Nullable CompletableFuture<ByteString> taken(long number) {
-    return open.remove(number);
+  private @Nullable CompletableFuture<ByteString> taken(long number) {
+    try (var held = mutex.hold()) {
+      return open.remove(number);
+    }
   }
 
-  private synchronized void forget(long number) {
-    CompletableFuture<ByteString> unused = open.remove(number);
+  private void forget(long number) {
+    try (var held = mutex.hold()) {
+      CompletableFuture<ByteString> unused = open.remove(number);
+    }
   }
 
   /** Fails all pending and future requests with this cause. */
   void end(Throwable why) {
     List<CompletableFuture<ByteString>> left;
-    synchronized (this) {
+    try (var held = mutex.hold()) {
       if (end != null) {
         return;
       }
