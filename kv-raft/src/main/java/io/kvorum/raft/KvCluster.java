@@ -32,6 +32,47 @@ import java.util.SortedMap;
  * }</pre>
  *
  * <p>All methods may be called from any thread.
+ *
+ * <h2>The placement loop</h2>
+ *
+ * <p>The loop runs on the first group's leader. It changes one voter of a group at a time: it adds
+ * a replica, waits until that has caught up, and removes another.
+ *
+ * <table>
+ * <caption>Rules of the placement loop</caption>
+ * <tr><th>condition</th><th>action</th></tr>
+ * <tr><td>A group has too few voters</td>
+ *     <td>Adds one in the zone with the fewest voters, on the node with the fewest
+ *     replicas.</td></tr>
+ * <tr><td>A node is down for less than the repair delay</td>
+ *     <td>Waits, and suspends rebalancing.</td></tr>
+ * <tr><td>A node is down for longer</td>
+ *     <td>Replaces its replicas where possible, then drops the node.</td></tr>
+ * <tr><td>A node is down more than half the time</td>
+ *     <td>Replaces it when its total downtime reaches the repair delay.</td></tr>
+ * <tr><td>A lost node returns</td>
+ *     <td>Uses it only for repairs until it has been up for the repair delay.</td></tr>
+ * <tr><td>A new node has an unreachable node's address</td>
+ *     <td>Removes the old node so that the new one can join.</td></tr>
+ * <tr><td>A replica fails or hangs on a running node</td>
+ *     <td>Replaces it after the repair delay.</td></tr>
+ * <tr><td>A copy fails or times out</td>
+ *     <td>Cancels it, and picks the node with the fewest failed copies.</td></tr>
+ * <tr><td>A node is drained</td><td>Moves its replicas away, even if it is down.</td></tr>
+ * <tr><td>Two voters share a zone while another zone has none</td><td>Moves one.</td></tr>
+ * <tr><td>A node has two more replicas or leaderships than another</td><td>Moves one.</td></tr>
+ * <tr><td>A group has no quorum</td><td>Does nothing.</td></tr>
+ * </table>
+ *
+ * <p>At most four copies run concurrently, one for each target node. A node deletes its replica
+ * only when {@code replicas} other voters have caught up. For a cancelled copy, or an outdated one
+ * that is being replaced, a quorum is enough. When a replica moves off a node, watches, cursors and
+ * streams there may fail; reopen them.
+ *
+ * <p>The loop manages the first group, the groups of {@link #createGroup} and every group with
+ * routes, and reverts manual changes to their members. It ignores any other group. A node that
+ * returns with an unrelated group of the same name keeps that group, and cannot host the managed
+ * one.
  */
 public final class KvCluster {
 
@@ -83,6 +124,7 @@ public final class KvCluster {
    *   <li>{@code lead}: leadership was moved.
    *   <li>{@code forget}: a lost node was removed from the cluster.
    *   <li>{@code failed}: an attempt failed and will be retried. That is normal during elections.
+   *       If the count keeps rising, check the {@link #status} or the log.
    * </ul>
    */
   public SortedMap<String, Long> steps() {
@@ -99,6 +141,9 @@ public final class KvCluster {
    * <p>A new group waits for enough nodes to give each write its usual number of copies: two nodes
    * with {@code replicas(3)}. It starts on fewer nodes only if the cluster has no other undrained
    * members or seeds.
+   *
+   * <p>The call needs a response from every node. To delete the group, {@link KvGroups#retire
+   * retire} it; that requires that it has routes.
    *
    * @param name as in {@link KvGroups#add}
    * @throws GroupExistsException if several groups have this name
@@ -150,8 +195,8 @@ public final class KvCluster {
 
   /**
    * Sets how long a node may be unreachable, or a replica may stay failed, before it is replaced: 1
-   * s to 365 days, 5 minutes by default. The delay restarts when the first group elects a new
-   * leader.
+   * s to 365 days, 5 minutes by default. A new leader of the first group counts the delay from its
+   * election, unless it has led recently.
    */
   public void setRepairDelay(Duration delay) {
     StackReserve.check();

@@ -34,6 +34,9 @@ import java.util.SortedMap;
 /**
  * This node's replica of an additional group; see {@link KvGroups}. When it fails, the node and its
  * other groups continue. All methods may be called from any thread.
+ *
+ * <p>To monitor the group, use {@link #ready}, {@code new KvorumMetrics(group)}, and the listener's
+ * {@code groupLeaderChanged} and {@code groupFailed}.
  */
 public final class KvGroup {
 
@@ -97,6 +100,8 @@ public final class KvGroup {
   /**
    * Writes a backup of the group into a folder of its own, as {@link KvNode#backup(Path)} does for
    * the first group.
+   *
+   * <p>Such a backup of a group without routes is restored as the first group of a new cluster.
    */
   public Backup backup(Path folder) {
     Preconditions.notNull(folder, "folder");

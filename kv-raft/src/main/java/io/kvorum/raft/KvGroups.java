@@ -33,10 +33,11 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The additional groups that a node hosts besides its first group. They share its port, its threads
- * and its disk reserve. Each has a log, a store and a leader of its own, so there is no order
- * between the writes of two groups. The groups restart with the node. Most services need no
- * additional group, and use only {@link KvNode#kv()}.
+ * The additional groups that a node hosts besides its first group. They share its port, TLS,
+ * settings, call threads, disk reserve, log cache and schedule of checkpoints. They also share its
+ * memory budget, so a busy group can use what idle ones leave. Each has a log, a store and a leader
+ * of its own, so there is no order between the writes of two groups. The groups restart with the
+ * node. Most services need no additional group, and use only {@link KvNode#kv()}.
  *
  * <pre>{@code
  * KvGroup orders = node.groups().add("orders", members); // on each of the members
@@ -109,6 +110,9 @@ public final class KvGroups {
    * bring that data back.
    *
    * <p>The usual store, {@link KvNode#kv()}, needs no such call.
+   *
+   * <p>A name is unique in the cluster, except for groups that have a single member and no routes.
+   * A client reaches the group with {@link KvorumClient#kv(String)}.
    *
    * @param name 1 to 64 lower-case letters, digits, '-', '_' and '.', beginning with a letter or a
    *     digit
@@ -185,6 +189,9 @@ public final class KvGroups {
    * retention period first. The name cannot be used again, so remove calls of {@link #add} and
    * {@link KvCluster#createGroup} with that name from your service.
    *
+   * <p>A replica that has never learned the group's routes is moved to {@code outdated/} in the
+   * data directory instead of being deleted.
+   *
    * @throws InvalidArgumentException if the group has no routes, holds a range, or is about to
    *     receive one
    * @throws UnavailableException if a group that holds keys does not answer before the timeout, or
@@ -205,6 +212,16 @@ public final class KvGroups {
    * other groups keep their parts. If a replica is left, {@link Recovery#open(Path, String)}
    * usually loses less.
    *
+   * <p>A prepared part of a cross-group transaction follows its coordinator's decision, which is
+   * remembered for 20 minutes; after that the part is aborted. If the backup is from before a
+   * {@link Recovery} renamed the cluster, the part is committed if any group has committed the
+   * transaction. Watches over several groups may fail even if nothing was lost, and so do watches
+   * of keys whose move has lost a step. All this holds after {@link Recovery#begin()} too.
+   *
+   * <p>Two mistakes are not always detected. Keys that have left the group and returned since the
+   * backup are noticed only within the retention. The backup of a single group from another store
+   * is noticed only by a node that has an old replica.
+   *
    * @param source the folder of {@link #backup} or {@link KvNode#keepClusterBackups}, or a backup
    *     of this group alone
    * @return the last commit that was restored
@@ -223,6 +240,11 @@ public final class KvGroups {
    * these groups run. The same call may be repeated on each node at each start; it changes nothing
    * then, even if keys were {@link #move moved} since.
    *
+   * <p>Begin with {@code Routes.all(FIRST)}, and {@link #move} ranges from there. No key moves in
+   * the first three seconds, so that every process learns the routes. Routes that leave out the
+   * first group make a second store, which only {@link #sharded} reaches. After that, {@link
+   * KvNode#kv} can no longer be sharded.
+   *
    * @throws UnknownGroupException if no node answers for one of the groups
    * @throws InvalidArgumentException if the routes name {@link #FIRST} together with other groups
    * @throws GroupExistsException if other routes are defined already, or a name refers to two
@@ -238,6 +260,15 @@ public final class KvGroups {
    * writes and watches continue, although writes pause briefly. The nodes move the range piece by
    * piece, and continue if this node stops. A later move of the same keys supersedes this one; to
    * cancel a move, move the keys back to the group that holds them.
+   *
+   * <p>The source's leader sends the keys in batches of up to 16 MiB. Moves that have no group in
+   * common run concurrently. Tokens and earlier timestamps remain valid. Keys can move back to
+   * {@link #FIRST}.
+   *
+   * <p>Writes of 64 KiB or more to keys that still have to move are throttled to half the speed of
+   * the move. So are the source group's staged writes, which have a value above 1 MiB, or more than
+   * 2 MiB in total. Each waits at most five seconds, or half its timeout. Cross-group transactions,
+   * small writes, or very many writers can still outrun a move.
    *
    * @param group the target group, hosted on any nodes; a group without routes must be empty
    * @param timeout how long to wait; the move continues after it
@@ -274,6 +305,8 @@ public final class KvGroups {
    * group and the groups that have routes. Each key is weighted by its share of all bytes and of
    * the writes of the last ten minutes. The leader of each group reads its keys, or samples of
    * them.
+   *
+   * <p>A range is sampled if it exceeds 64 MiB. The first group is not refilled once it is empty.
    *
    * @throws UnavailableException if a group has no leader, or balancing does not finish before the
    *     timeout; the other steps are still carried out, and moves in progress continue
@@ -345,6 +378,44 @@ public final class KvGroups {
    * <p>These groups are written only through this store: they refuse keys that they do not hold.
    * Keys that a group held before, outside of its range, are not visible.
    *
+   * <p><b>Contention.</b> A cross-group transaction locks its keys while it commits. Turns and
+   * reservations apply in each of its groups, with these additions:
+   *
+   * <ul>
+   *   <li>Plain writes go first. If a put, delete, update or lock release finds its key locked, no
+   *       new cross-group transaction can lock that key until the write completes.
+   *   <li>Blind writes never conflict. A cross-group {@code write} only waits for locks and
+   *       reservations. So does a transaction in any group where it writes without reading.
+   *   <li>Reservations expire even if their node dies. A call releases them after waiting two
+   *       seconds for the same lock.
+   * </ul>
+   *
+   * <p>A {@code write}, or a transaction with {@code onCommit}, waits for every written group to
+   * commit, because its timestamp must cover all parts. If a group is down until the timeout, the
+   * call throws {@link OutcomeUnknownException}. {@link ReplicatedKv#outcomeOf} then returns the
+   * coordinating group's commit, whose timestamp may be lower than the others.
+   *
+   * <p><b>Reads that wait.</b> Three kinds of read also wait for unrelated locked keys in the
+   * groups that they read: a read-only transaction whose second attempt reads different keys, a
+   * {@code getAll} with more than 500 KB of keys, and a client's {@code getAll} of more than 256
+   * keys when it needs a common timestamp. If a reader dies while it pauses the writes of its
+   * groups, they resume after half a second on a local network, and after four seconds at most.
+   *
+   * <p><b>Clients.</b> A client cannot pause writes, so it asks a node for a common timestamp
+   * instead. It needs further requests in two cases, and so does a node for a group that it does
+   * not host. A watch asks after each read whether its keys have moved; the workers of a queue use
+   * a watch. A read-only transaction takes at least two more requests while its group has an open
+   * cross-group transaction.
+   *
+   * <p><b>Clocks.</b> Clock skew never makes a read fail. Instead, a call that needs a common
+   * timestamp advances its groups to the highest log time among them. That applies to cursors,
+   * pages, streams, mirrors, watches, backups, and reads at another group's timestamp. It applies
+   * to {@code getAll}, {@code scan} and transactions only when they request a timestamp. Leases are
+   * extended by such a jump and keep their locks, unless the lock keys are split between groups. A
+   * group that is more than a second behind another accepts no keys from it until such a call
+   * advances its time. Values in different groups that expire during one read may appear to expire
+   * in either order.
+   *
    * @throws UnavailableException if no routes are defined
    */
   public ReplicatedKv sharded() {
@@ -357,6 +428,9 @@ public final class KvGroups {
    * start of this call. {@link KvNode.Builder#restore(Path)} restores all groups together. The
    * backup adds the changes since the last call with this folder. Once a day a full backup is
    * taken, which shares unchanged files. A group hosted by other nodes is copied from one of them.
+   *
+   * <p>Groups without routes are included. Groups of one member that several nodes keep under the
+   * same name are left out, like node-local stores; the log and {@code kv check} list them.
    *
    * @return the time of the restore point
    * @throws io.kvorum.api.StoreLockedException if the folder is in use

@@ -34,6 +34,20 @@ import javax.net.ssl.X509TrustManager;
  * client needs none.
  *
  * <p>One instance serves all nodes of a process. Thread-safe.
+ *
+ * <h2>Details of the access rule</h2>
+ *
+ * <ul>
+ *   <li>Each node enforces its own rule, for all its groups.
+ *   <li>A new host needs {@link #allowJoin}, even if an administrator adds it. Keep the current
+ *       members listed too: a node that has missed a change of members, or has lost its directory,
+ *       accepts an unknown leader only from those hosts.
+ *   <li>A removed member loses its rights on each node when the removal reaches that node's log.
+ *       Without a leader, a node also trusts the other members' lists, which may be outdated.
+ *   <li>A certificate that also names another member's host keeps that member's rights.
+ *   <li>Any trusted certificate may list the members and their state. A caller without a
+ *       certificate gets no response.
+ * </ul>
  */
 public final class TlsOptions {
 
@@ -51,6 +65,11 @@ public final class TlsOptions {
    * Reads three PEM files, and reads them again when they change. New connections then use the new
    * certificates, and existing connections stay open. If the new files cannot be used, the former
    * certificates stay in force, and the log says why.
+   *
+   * <p>Rejected files are tried again every few seconds, so a postdated certificate takes effect
+   * when it becomes valid. Keys may be RSA, RSA-PSS, EC or Ed25519. The common name of a
+   * certificate is ignored. {@link TlsProperties#read} makes these options from your own
+   * properties.
    *
    * @param certificate of this process, followed by any intermediate certificates
    * @param key of the certificate, without a password

@@ -42,6 +42,37 @@ import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
  * <p>The bucket must exist, and its server must honour conditional writes. Once the server has
  * answered, each request waits out an outage of up to 30 seconds. A request that fails throws
  * {@link io.kvorum.api.UnavailableException}. No message contains credentials. Thread-safe.
+ *
+ * <h2>Costs and failures</h2>
+ *
+ * <ul>
+ *   <li><b>Layout.</b> The objects match the files of a local folder, so you can also restore from
+ *       a download.
+ *   <li><b>Size.</b> Each backup occupies its full size. Unchanged files are copied on the server,
+ *       or uploaded if it refuses. A backup compares their recorded hashes; only verifying and
+ *       pruning read their bytes. Replicas have different table files, so another node's first
+ *       backup uploads everything.
+ *   <li><b>Commits</b> are written once, in at most one object for each {@link
+ *       Builder#commitInterval} or 4 MiB.
+ *   <li><b>Requests.</b> At one commit per second, a keeper makes about 1.25 requests per second.
+ *       Each busy additional group adds about one, and each standby node 0.5. Resuming reads only
+ *       the last few objects, or those of an interrupted catch-up.
+ *   <li><b>Temporary space.</b> A check, {@code kv backup} and the backup of a group on other nodes
+ *       copy each group's store to {@code java.io.tmpdir} while they process it. A restore uses the
+ *       new data directory.
+ *   <li><b>Locks</b> of the folder expire after 16 s. Writes are conditional, so a paused writer
+ *       cannot overwrite its successor's data.
+ *   <li><b>Inaccessible backups</b>, such as those in cold storage, are skipped like damaged ones.
+ *       A check reports them, and pruning deletes them normally.
+ *   <li><b>Deleted objects.</b> The keeper only samples the objects that it needs, so verify the
+ *       folder regularly. The loss of the last 10 s of a killed keeper's objects is not detected.
+ *   <li><b>Outages.</b> An attempt ends after 5 s, and an upload gets another second for each 128
+ *       KiB. A download resumes at the same byte. An upload resumes at the same part of 8 MiB, or
+ *       at the same file if the server has no multipart uploads. An outage is never reported as
+ *       damage. If the node purges its log meanwhile, it takes a new full backup, and times within
+ *       the gap cannot be restored.
+ *   <li><b>Proxy.</b> Requests use the proxy of the JVM or of the environment.
+ * </ul>
  */
 public final class S3Folder implements AutoCloseable {
 

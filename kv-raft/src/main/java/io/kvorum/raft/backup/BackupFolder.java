@@ -76,6 +76,13 @@ public final class BackupFolder {
    * backups in the folder becomes the owner immediately. Any other cluster becomes the owner with
    * its first backup, so a wrong id does no harm.
    *
+   * <p>If both clusters have a state with the same timestamp, a restore returns the archived
+   * commit. To get the full backup instead, restore its path.
+   *
+   * <p>Suppose that the original cluster is not sharded, and its copy was sharded and has then
+   * written to the folder. The original can still take the folder back. But if you shard the
+   * original later, it needs a new folder.
+   *
    * @param history the history id from the error with which that cluster's backup was refused
    * @throws InvalidArgumentException if this is not a backup folder
    * @throws StoreLockedException if a node is still writing into the folder after ten seconds

@@ -10,6 +10,27 @@ import java.util.Optional;
  * stops, dies, or loses access to its cluster or the folder.
  *
  * <p>Thread-safe.
+ *
+ * <h2>The keeper</h2>
+ *
+ * <p>The ready node that acquires the folder's lock becomes the keeper, and resumes where the
+ * previous one has stopped. It resigns on shutdown, when the folder is replaced, after being
+ * unready for 20 s, after failing to archive commits for 5 minutes, or after an hour of failed full
+ * backups. If it dies, another node takes over when its locks expire.
+ *
+ * <p>A full backup verifies the unchanged files and hard-links them, and copies only new or damaged
+ * ones. If a file that the latest state needs is deleted, the keeper takes a new full backup. A
+ * failed full backup is retried after 10 s, and then after pauses that double up to 15 minutes. In
+ * a bucket, it reuses the files that are uploaded already. {@link #problem} stays set until it
+ * succeeds. A node that is low on disk space may abandon a running backup to free its files.
+ *
+ * <p>The keeper prunes when it starts and then hourly, or at the interval of full backups if that
+ * is shorter. It prunes even while full backups fail. A check or restore starts over if pruning
+ * deletes files that it is reading. The restore of a sharded store fails instead if its restore
+ * point is pruned.
+ *
+ * <p>Once the cluster has an additional group, the keeper backs up all groups and their commits to
+ * the same folder. Earlier backups remain restorable until pruning deletes them all together.
  */
 public abstract class ClusterBackup implements AutoCloseable {
 

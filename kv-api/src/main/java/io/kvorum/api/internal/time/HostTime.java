@@ -5,12 +5,16 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A reading of both clocks of this host. Every promise that ends after some time is measured with
- * it; {@code docs/reference/clocks.md} lists them.
+ * it; {@code docs/guide/failures.md} lists them.
  *
  * <p>The monotonic clock stands still while the host is suspended. The wall clock counts that time,
  * but it can also be stepped, and a process cannot tell the two cases apart. So elapsed time has
  * two bounds. Rely on a promise only while the upper bound allows it. Give something up, or take it
  * from another process, only by the lower bound. In between, ask again.
+ *
+ * <p>So the other side of a lease waits by its monotonic clock alone: a voter that withholds its
+ * vote, a leader that waits for a holder, and a worker that takes jobs over. A suspend only makes
+ * such a wait longer.
  *
  * @param nanos the monotonic clock
  * @param epochMillis the wall clock
