@@ -88,7 +88,7 @@ final class RuntimeRules {
   private static final Set<Use> THREAD = EnumSet.of(Use.THREAD);
   private static final Set<Use> BOTH = EnumSet.of(Use.THREAD, Use.CLOCK);
 
-  /** docs/design/architecture.md gives the reason for this list. */
+  /** The documentation of the package runtime gives the reason for this list. */
   private static final Map<String, Set<Use>> EXCEPTIONS =
       Map.ofEntries(
           // Mirrors and leases work on any ReplicatedKv, also without a node.

@@ -55,6 +55,37 @@
  *   <dd>If a row of a narrowed scan may have a newer write, the scan waits for the whole table, and
  *       begins again at the later timestamp.
  * </dl>
+ *
+ * <h2>Questions next to the data</h2>
+ *
+ * <p>A listing asks three questions next to the data ({@code KeyQuery}): count the first keys of
+ * some ranges, merge ranges, and count by a component. None reads a row, and each answers in
+ * bounded steps. Totals and offsets use the count cache. A merge moves one iterator from range to
+ * range. A client sends the question to a member, as a part of a scan.
+ *
+ * <p>If the store cannot answer a merge or a count by component, the same query runs in the caller
+ * on plain scans. A total or an offset has two fallbacks, and {@code AccessPath} chooses between
+ * them: a scan of the keys, or a scan of the rows if these must pass a filter or confirm their
+ * index entries.
+ *
+ * <p>A transaction corrects the store's count by its own writes, and depends on the counted range
+ * as it would after a scan.
+ *
+ * <p>An index entry can be counted without its row, because one commit writes both with one expiry.
+ * Sharded stores are an exception, even within one group, because a move keeps the difference
+ * between two groups' expiries.
+ *
+ * <p>An entry without its row shows that a write from outside has damaged the table, and the table
+ * then stops trusting such counts. But a transaction that is about to conflict may see two groups
+ * at different moments. So the table first reads the entry and the row again, from one snapshot.
+ *
+ * <h2>A lookup by a unique index</h2>
+ *
+ * <p>A replica confirms a read for the keys that it names, but the key of the row is the value of
+ * the index entry. So {@code getBy} takes that value from the applied state as a guess, and then
+ * reads entry, row and schema in one {@code getAll}. The result counts if the entry still leads to
+ * that row. Otherwise the lookup reads once more with the new value, and finally scans a snapshot.
+ * A client has the member make the guess, which saves a request.
  */
 @NullMarked
 package io.kvorum.api.internal.listing;

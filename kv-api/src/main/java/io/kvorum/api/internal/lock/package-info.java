@@ -12,6 +12,14 @@
  * <p>The id of a claim is a UUID: of version 8 for a candidate of an election, else of version 4.
  *
  * <p>The Spring Boot starter keeps the locks of ShedLock below {@code kvorum.lock/shedlock/}.
+ *
+ * <p><b>A lease sends one batch at a time.</b> Each batch renews the lease, and carries the steps
+ * that have gathered. That bounds the lease's load without a place among the writes in flight.
+ * Batches are numbered and steps can be repeated, so they need no outcome record.
+ *
+ * <p><b>A move turns attached keys into plain keys</b> with the lease's time to live. They travel
+ * like all other keys, and the lease attaches them in their new group. In the same way a lease
+ * attaches the keys that it has written in transactions.
  */
 @NullMarked
 package io.kvorum.api.internal.lock;

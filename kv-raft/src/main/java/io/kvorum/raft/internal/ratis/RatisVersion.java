@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses a Ratis other than the one that docs/design/ratis.md was checked against. Our fixes rely
- * on its locks and on the order of its steps, which can change while all signatures stay.
+ * Refuses a Ratis other than the one that kv-raft/README.md was checked against. Our fixes rely on
+ * its locks and on the order of its steps, which can change while all signatures stay.
  */
 final class RatisVersion {
 

@@ -6,6 +6,22 @@
  * draws a random number. Every other package of this module may use this package, which uses none
  * of them.
  *
+ * <p>Only the entry points and the packages {@code tools}, {@code ratis}, {@code net.rpc} and
+ * {@code net.tls} name the scheduler of the host. All other code is passed a {@code Scheduler}.
+ *
+ * <ul>
+ *   <li>A task that fails is logged; after an error of the JVM, the {@code Watchdog} tests or stops
+ *       the node.
+ *   <li>An idle group keeps no thread for its background work: polls run on the timer, at ticks
+ *       that all groups share, and work that may block runs in a {@code Worker}. The workers of a
+ *       node share one thread, and get more while one of them holds the others up.
+ *   <li>No thread may park inside a monitor that a caller can enter. The JDK's pools and timers
+ *       take a lock that parks, so Kvorum has its own {@code ThreadPool}. Ratis parks inside its
+ *       monitors, so a virtual thread leaves its proposals to a thread of the node.
+ *   <li>The modules below kv-raft work without a node, so they keep a closed list of threads and
+ *       clocks, such as the thread that applies a backlog. {@code RuntimeRules} names each class.
+ * </ul>
+ *
  * <p>Internal: may change in any release.
  */
 @NullMarked

@@ -95,10 +95,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What {@code docs/design/ratis.md} and {@code ratis-faults.md} say of Ratis, on a server with
- * nothing of Kvorum in it.
- */
+/** What {@code kv-raft/README.md} says of Ratis, on a server with nothing of Kvorum in it. */
 @SuppressWarnings("NullAway.Init")
 @Timeout(60)
 @Tag("slow")

@@ -40,6 +40,13 @@
  * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
  * infinities and NaN strings. An empty {@code Optional} is null. A type's name in a shape is only
  * compared, and never used to load a class.
+ *
+ * <p>Only Jackson's streaming parser reads the JSON, so stored text cannot choose a class.
+ *
+ * <p>A row that has exactly the fields of the running version is parsed into arrays ({@code
+ * FieldValues}). If the schema has no other field either, its write skips the merge that keeps
+ * unknown fields ({@code Rewrite}). Both ways store the same bytes, which {@code
+ * RowCodecProperties} checks.
  */
 @NullMarked
 package io.kvorum.records.internal.schema;

@@ -45,7 +45,7 @@ public final class RocksLibrary {
   /** A younger copy may belong to a process that is about to load it. */
   private static final long MAX_LOAD_MILLIS = 10 * 60 * 1000;
 
-  /** Recovery after a crash relies on this version's behaviour, see docs/design/rocksdb.md. */
+  /** Recovery after a crash relies on this version's behaviour, see kv-store/README.md. */
   private static final RequiredLibrary REQUIRED =
       new RequiredLibrary("org.rocksdb", "rocksdbjni", "11.8.1");
 

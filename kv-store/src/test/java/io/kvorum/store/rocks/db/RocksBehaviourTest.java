@@ -33,7 +33,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
 
-/** What docs/design/rocksdb.md says of RocksDB, tried on a database with the store's options. */
+/** What kv-store/README.md says of RocksDB, tried on a database with the store's options. */
 @Timeout(120)
 final class RocksBehaviourTest {
 

@@ -29,6 +29,24 @@
  * <p>The work holds a thread only while it runs, waits with a bound and never blocks applying. It
  * holds up writers of the store for no longer than a small batch. A group in which nothing is due
  * soon reads its store only every few seconds.
+ *
+ * <h2>Renewal after an outage</h2>
+ *
+ * <p>A renewal is one command that is stamped with the time at which the log stopped. It advances
+ * that time in steps shorter than a session's time to live, and renews the sessions at each step.
+ *
+ * <ul>
+ *   <li>An outage is a quarter of a session's time to live without an entry, and five seconds at
+ *       least. While a session is open, an idle group gets an entry after half of that time, so the
+ *       sessions of dead processes still expire.
+ *   <li>A renewal has at most 20,000 requests. With the default hour, that carries 10 sessions over
+ *       75 days, and 1,000 over 17 hours. Those with the latest expiry come first.
+ *   <li>A renewal that is the first command of its term would use up the grace of the leases. So
+ *       the leases stand still during the renewal's steps.
+ *   <li>A new leader leaves its leap out if the ten seconds of grace after an election cover all
+ *       locks. While the locks that a leap has carried last, a quiet group gets an entry every five
+ *       seconds, so that repeated restarts still free a dead holder's lock.
+ * </ul>
  */
 @NullMarked
 package io.kvorum.raft.internal.group.maintenance;

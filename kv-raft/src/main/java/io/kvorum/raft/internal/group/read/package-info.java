@@ -91,6 +91,9 @@
  *
  * <p>The commit index that Ratis's own read index answers from is not confirmed by a round that
  * began after the read, which is why it is not used.
+ *
+ * <p>A stale read compares no clocks of two hosts: the replica remembers when its last confirmed
+ * read began, by its monotonic and its wall clock.
  */
 @NullMarked
 package io.kvorum.raft.internal.group.read;

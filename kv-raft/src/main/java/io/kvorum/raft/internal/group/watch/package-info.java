@@ -33,6 +33,13 @@
  *   <li>W4. A subscription has at most one task queued, one waiter and one alarm, so the cost of a
  *       node's watches is bounded by their number.
  * </ol>
+ *
+ * <p>The shared walk reads only the keys of each commit. A node's watches over several of its own
+ * groups walk alone. A long record is decoded once, and each watch looks up its own range in it
+ * ({@code CommitPages}).
+ *
+ * <p>A lost group cannot wake its watches. So once a second, {@code WaitingWatches} wakes those
+ * whose keys have moved, or whose group has come to this node or left it.
  */
 @NullMarked
 package io.kvorum.raft.internal.group.watch;
