@@ -166,6 +166,9 @@ public final class KvNode implements AutoCloseable {
    * Transfers leadership to a replica, from whichever replica is the leader. Returns when this
    * replica knows that peer as the leader, at once if it leads already.
    *
+   * <p>The transfer blocks writes for at most one election timeout. It rejects a target that is
+   * unreachable, unfit to lead, or more than 1,000 entries behind.
+   *
    * @throws io.kvorum.api.InvalidArgumentException if the peer is not in the group
    * @throws UnavailableException if that peer does not lead before the timeout; the message says
    *     why
@@ -190,6 +193,10 @@ public final class KvNode implements AutoCloseable {
    * need this call. Call it on any member. The new replica first gets the data, while the others
    * continue without it. The call returns when it is a member and has caught up, as defined by
    * {@link #ready}.
+   *
+   * <p>A future voter remains a learner until it has caught up, and a group admits one at a time.
+   * To cancel, stop it: the leader drops it after a minute, or after 10 s if another change is
+   * waiting. Permanent learners are added immediately, and block nothing.
    *
    * @throws io.kvorum.api.InvalidArgumentException if another member has that address, or the
    *     replica there cannot join in its current state
@@ -220,6 +227,11 @@ public final class KvNode implements AutoCloseable {
    * running stops, and cannot start again on its directory. A majority of the others must have
    * caught up. A node that does not answer is removed from its {@link #groups additional groups}
    * too.
+   *
+   * <p>For an unreachable node, the call fails while one of its groups has no majority. It also
+   * fails if no replica of some group with routes responds, because the unreachable node might hold
+   * that group. In that case start a node with the old name and address, empty if necessary, and
+   * remove it while it runs. Then {@link KvGroups#restore restore} the lost keys from a backup.
    *
    * @throws io.kvorum.api.InvalidArgumentException if it is the last member, if it runs and is a
    *     member of additional groups, or if an additional group may need it for a majority; the
@@ -346,6 +358,9 @@ public final class KvNode implements AutoCloseable {
    * first backup is written, it counts from the first call of {@link #keepClusterBackups}. A
    * restart does not reset it. Empty if this replica has run no backup since it started. Never
    * blocks.
+   *
+   * <p>Without a continuous backup, only the backups that this node has written since its start
+   * count. Those of {@code kv backup} do not.
    */
   public Optional<Duration> backupAge() {
     return first().backupAge();
@@ -422,6 +437,9 @@ public final class KvNode implements AutoCloseable {
    * reads unless a majority of the group has healthy disks; see {@link #isDiskLow}. Use this for
    * your service's readiness probe, and wait for it before replacing the next disk or host. The
    * answer comes from memory, without a request, and never waits for the disk or the log.
+   *
+   * <p>A replica does not wait for large values that no member has, for example after a recovery.
+   * The log and the answer report their number.
    */
   public HealthAnswer ready() {
     return first().ready();
@@ -447,7 +465,26 @@ public final class KvNode implements AutoCloseable {
     first().removeTimeObserver(observer);
   }
 
-  /** Returns the reason why this replica has stopped; empty while it runs. */
+  /**
+   * Returns the reason why this replica has stopped; empty while it runs.
+   *
+   * <p>An {@code Error} of the JVM has these effects:
+   *
+   * <ul>
+   *   <li>In your code, such as a transaction body, codec or listener, it does not affect the node.
+   *       The call fails, or the error is logged.
+   *   <li>A call needs 24 KiB of its thread's stack. With less it throws StackOverflowError before
+   *       it starts, and so does {@link #close}. An overflow during the first use of a class can
+   *       leave that class unusable.
+   *   <li>If any thread runs out of heap, the node tests itself, and stops if the test fails.
+   *   <li>An error during a write, a read or a background task stops the node. So does one that
+   *       kills a thread of Raft.
+   *   <li>If a thread cannot be created, callbacks and background tasks are delayed. The node stops
+   *       if Raft or the store needs the thread.
+   *   <li>If an OutOfMemoryError leaves a lock of Ratis locked, the node stops. A call that already
+   *       waits for that lock does not return before the process is restarted.
+   * </ul>
+   */
   public Optional<Throwable> failure() {
     return first().failure();
   }
@@ -488,6 +525,12 @@ public final class KvNode implements AutoCloseable {
      * #seeds}, both have defaults. A node with this setting alone founds a group of one. <b>Do not
      * let that group grow</b>, because a lost disk can then split the cluster. Add {@link #seeds}
      * and {@link #replicas replicas(3)}, or use {@link KvNode#open} for a single node.
+     *
+     * <p>On loopback, a node with this setting alone forms a second group if it restarts empty
+     * while the other members are unreachable. That group accepts writes and grants locks. When the
+     * original group reaches the node, the node stops, and refuses to restart. Save its writes with
+     * {@code kv export --dir DIR}, move the directory away, and start it again. With TLS, only a
+     * host that may join can make it stop.
      */
     Builder peer(String id, String address);
 
@@ -510,6 +553,9 @@ public final class KvNode implements AutoCloseable {
     /**
      * Sets the address to listen on, such as {@code 0.0.0.0:7101}, if it is not the one that other
      * nodes connect to. Anything but loopback needs {@link #tls} or {@link #insecureTransport}.
+     *
+     * <p>The port serves only nodes, clients and the {@code kv} command. It rejects the clients of
+     * Ratis.
      */
     Builder bind(String address);
 
@@ -523,6 +569,10 @@ public final class KvNode implements AutoCloseable {
      * Names all replicas by hand, this one included: {@code n1=host:port,n2=host:port,...}. Each
      * node also needs its own {@link #peer(String)}. The usual way is {@link #seeds} with {@link
      * #replicas replicas(3)} instead.
+     *
+     * <p>Editing this setting does not change the members. A node refuses to start if the ids
+     * differ from those in its directory. Use host names, which each new connection resolves again:
+     * without seeds, nodes cannot find each other if all their IP addresses change at once.
      */
     Builder group(String peers);
 
@@ -541,6 +591,21 @@ public final class KvNode implements AutoCloseable {
      * standalone node, as after {@link KvNode#open}, keeps its id and its data instead, and the
      * other nodes join it. Only one such directory can grow into a cluster. On that host the node
      * keeps the id from then on, even after a lost disk.
+     *
+     * <p>A node contacts its seeds at its start, every second while a peer is missing, and every
+     * ten seconds otherwise.
+     *
+     * <ul>
+     *   <li>An empty seed joins the cluster of a node with data that contacts it.
+     *   <li>If the seeds belong to different histories, a node is ready only if more seeds share
+     *       its history than do not. An unreachable seed counts with its last response. {@link
+     *       KvNode#ready} names the differing seeds; the node still serves calls.
+     *   <li>An id can move to another address or directory only after its old address has been
+     *       unreachable for 2 s. Until then, an empty node with that id fails to start, and a
+     *       copied directory stays unready.
+     *   <li>To start, a learner needs a voter among its seeds, and its directory must know one
+     *       current member.
+     * </ul>
      */
     Builder seeds(String addresses);
 
@@ -554,6 +619,9 @@ public final class KvNode implements AutoCloseable {
      * start the nodes concurrently. The cluster accepts no writes until it can store the usual
      * number of copies, and the start of a seed waits up to 30 s for that. Within that time it
      * waits up to 5 s for the remaining seeds to vote, so that the cluster survives a failover.
+     *
+     * <p>The seed with the lowest id founds the cluster, and begins as its only voter. A node that
+     * was prepared by {@link #init}, a restore or a recovery accepts writes alone.
      */
     Builder replicas(int count);
 
@@ -569,6 +637,9 @@ public final class KvNode implements AutoCloseable {
      * <p>A waiting node still joins a cluster that appears. With {@link #seeds}, {@link #start}
      * blocks, and throws UnavailableException after the {@link #startTimeout}. Members of a {@link
      * #group} start, and stay unready. A node that would run alone throws, and needs {@link #init}.
+     *
+     * <p>A seed keeps the request of {@code kv init --at} only in memory, and drops it when a
+     * condition for founding fails. The command repeats its request until its timeout.
      */
     Builder founding(boolean allowed);
 
@@ -783,7 +854,7 @@ public final class KvNode implements AutoCloseable {
      * <p>A replica that is configured without other members, at a fixed address and on an empty
      * directory, first listens for three election timeouts, 3 to 30 seconds. If a group contacts
      * the replica as its member, the replica joins that group. Otherwise the replica founds a group
-     * of one.
+     * of one, if {@link #founding} allows that.
      *
      * @throws UnavailableException if the calling thread is interrupted already, or the cluster of
      *     the seeds is not found in time
