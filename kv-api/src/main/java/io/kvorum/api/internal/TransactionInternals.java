@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,13 @@ public interface TransactionInternals extends CommitListeners {
    * passed. Null if the caller must scan instead.
    */
   KeyQuery.@Nullable Answer count(KeyCount query);
+
+  /**
+   * Keeps the body's later writes out of a stream. The function takes a part of the range. It
+   * returns null if the body has not written there since, and otherwise all entries of that part as
+   * they are now.
+   */
+  Function<KeyRange, @Nullable List<KeyValue>> freeze(KeyRange range, boolean reverse);
 
   boolean isOfShardedStore();
 

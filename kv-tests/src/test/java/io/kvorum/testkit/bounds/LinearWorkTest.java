@@ -88,6 +88,8 @@ final class LinearWorkTest {
   enum Loop {
     TAKE_FIRST_ROW,
     TAKE_FIRST_BY_INDEX,
+    TAKE_FIRST_OF_A_STREAM,
+    TAKE_FIRST_OF_A_STREAM_BY_INDEX,
     TAKE_LAST,
     TAKE_SECOND,
     TAKE_FIRST_AND_APPEND,
@@ -96,6 +98,7 @@ final class LinearWorkTest {
     COUNT_AND_PUT,
     COUNT_AND_REMOVE,
     COUNT_BY_INDEX_AND_INSERT,
+    COUNT_SEVERAL_RANGES_AND_INSERT,
     PUT_AND_GET,
     PUT_AND_PAGE,
     PUT_AND_READ_ANOTHER_WITHOUT_TX,
@@ -115,6 +118,9 @@ final class LinearWorkTest {
       switch (this) {
         case TAKE_FIRST_ROW -> table.remove(table.entries().first().getKey());
         case TAKE_FIRST_BY_INDEX -> table.remove(inbox.first().getKey());
+        case TAKE_FIRST_OF_A_STREAM -> map.remove(map.keys().stream().findFirst().orElseThrow());
+        case TAKE_FIRST_OF_A_STREAM_BY_INDEX ->
+            table.remove(inbox.stream().findFirst().orElseThrow().getKey());
         case TAKE_LAST -> map.remove(map.keys().reverse().first());
         case TAKE_SECOND -> map.remove(map.keys().page(null, 2).items().get(1));
         case TAKE_FIRST_AND_APPEND -> {
@@ -126,6 +132,12 @@ final class LinearWorkTest {
         case COUNT_AND_PUT -> map.put((int) map.size(), 1L);
         case COUNT_AND_REMOVE -> map.remove((int) map.size() - 1);
         case COUNT_BY_INDEX_AND_INSERT -> table.insert(new Mail(fresh, "in", (int) inbox.count()));
+        case COUNT_SEVERAL_RANGES_AND_INSERT ->
+            table.insert(
+                new Mail(
+                    fresh,
+                    "out",
+                    (int) table.entriesBy("box").underAny(List.of("in", "out")).count()));
         case PUT_AND_GET -> map.put(i + 1, map.get(i) + 1);
         case PUT_AND_PAGE -> map.put(i, (long) map.keys().from(i - 5).page(null, 9).items().size());
         case PUT_AND_READ_ANOTHER_WITHOUT_TX -> map.put(i, on.map.get(i + 1));

@@ -23,10 +23,12 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -39,8 +41,11 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -56,6 +61,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Listings, comparisons, mirrors and feeds of maps. Each subclass reaches the store another way.
@@ -163,6 +170,58 @@ abstract class MapCases {
   @BeforeEach
   void clear() {
     texts.clear();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStreamInABodyShowsTheStateAtItsStart(boolean reverse) {
+    Random random = new Random(Seeds.of(MapCases.class));
+    KvMap<String, Long> numbers = map(Codec.int64());
+    Supplier<String> anyKey = () -> (random.nextBoolean() ? "a" : "c") + random.nextInt(600);
+    NavigableMap<String, Long> model = new TreeMap<>();
+    Stream.generate(anyKey).limit(1_500).forEach(key -> model.put(key, 1L));
+    numbers.putAll(model);
+
+    for (int taken : List.of(1, 64, 65, 600)) {
+      kv.transact(
+          tx -> {
+            Runnable writes =
+                () -> {
+                  for (String key : Stream.generate(anyKey).limit(90).toList()) {
+                    switch (random.nextInt(3)) {
+                      case 0 -> numbers.in(tx).put(key, model.merge(key, 5L, Long::sum));
+                      case 1 -> {
+                        tx.delete(TEXT.encode("m/" + key));
+                        model.remove(key);
+                      }
+                      default -> {
+                        tx.update(Update.add(TEXT.encode("m/" + key), 7));
+                        model.merge(key, 7L, Long::sum);
+                      }
+                    }
+                  }
+                };
+            writes.run();
+            List<String> expected =
+                (reverse ? model.descendingMap() : model)
+                    .entrySet().stream().map(Object::toString).toList();
+            var entries = reverse ? numbers.in(tx).entries().reverse() : numbers.in(tx).entries();
+            List<String> seen = new ArrayList<>();
+            entries.stream()
+                .forEach(
+                    entry -> {
+                      seen.add(entry.getKey() + "=" + entry.getValue());
+                      if (seen.size() == taken) {
+                        writes.run();
+                        assertThat(numbers.in(tx).keys().from("c").stream().findFirst())
+                            .contains(model.ceilingKey("c"));
+                        writes.run();
+                      }
+                    });
+            assertThat(seen).isEqualTo(expected);
+            return null;
+          });
+    }
   }
 
   private static <V> KvMap<String, V> map(Codec<V> values) {

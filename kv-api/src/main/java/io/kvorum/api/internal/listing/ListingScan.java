@@ -14,7 +14,6 @@ import io.kvorum.api.internal.range.Position;
 import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Spliterators;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -185,10 +184,10 @@ public record ListingScan(
   }
 
   private MatchCursor walked() {
-    return included(MatchCursor.of(Spliterators.iterator(reader.walk(keys.range(), reverse))));
+    return included(reader.walk(keys.range(), reverse));
   }
 
-  /** As {@link #all}, but a map in a transaction is read at once, before the body writes to it. */
+  /** As {@link #all}, but a map in a transaction does not show the body's later writes. */
   MatchCursor streamed() {
     if (isOneRangeOfMap()) {
       return walked();

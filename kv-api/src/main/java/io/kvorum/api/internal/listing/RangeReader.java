@@ -19,8 +19,9 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
@@ -29,8 +30,8 @@ public sealed interface RangeReader {
   /** The first entries, in one call. */
   List<KeyValue> scan(KeyRange range, boolean reverse, int limit);
 
-  /** All entries of one snapshot. */
-  Spliterator<KeyValue> walk(KeyRange range, boolean reverse);
+  /** All entries of one state. In a transaction, the body's later writes do not show. */
+  MatchCursor walk(KeyRange range, boolean reverse);
 
   List<KeyValue> getAll(List<byte[]> keys);
 
@@ -156,8 +157,9 @@ public sealed interface RangeReader {
     }
 
     @Override
-    public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
-      return new EntryPages(kv, range, reverse, options).entries();
+    public MatchCursor walk(KeyRange range, boolean reverse) {
+      return MatchCursor.of(
+          Spliterators.iterator(new EntryPages(kv, range, reverse, options).entries()));
     }
   }
 
@@ -204,9 +206,29 @@ public sealed interface RangeReader {
     }
 
     @Override
-    public Spliterator<KeyValue> walk(KeyRange range, boolean reverse) {
-      // A later batch would show the writes that the body has made for an earlier one.
-      return scan(range, reverse, Integer.MAX_VALUE).spliterator();
+    public MatchCursor walk(KeyRange range, boolean reverse) {
+      var frozen = transaction.internals().freeze(range, reverse);
+      return MatchCursor.ofBatches(
+          new Supplier<>() {
+            private @Nullable KeyRange rest = range;
+            private int batch = ListingScan.BATCH;
+
+            @Override
+            public @Nullable List<Match> get() {
+              KeyRange unread = rest;
+              if (unread == null || unread.isEmpty()) {
+                return null;
+              }
+              List<KeyValue> whole = frozen.apply(unread);
+              List<KeyValue> found = whole != null ? whole : scan(unread, reverse, batch);
+              rest =
+                  whole != null || found.size() < batch
+                      ? null
+                      : Ranges.after(unread, found.get(batch - 1).key(), reverse);
+              batch = (int) Math.min(8L * batch, Integer.MAX_VALUE);
+              return found.stream().map(Match::of).toList();
+            }
+          });
     }
   }
 }

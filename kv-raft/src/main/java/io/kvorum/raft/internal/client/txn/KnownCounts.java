@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KnownCounts {
 
-  private record Question(KeyRange range, boolean reverse) {}
+  private record Question(List<KeyRange> ranges, boolean reverse) {}
 
   /** An answer that includes the writes before an index of {@link #changes}. */
   private record Known(KeyQuery.Answer answer, int changes) {}
@@ -39,9 +39,7 @@ final class KnownCounts {
 
   /** Keeps the answer to a query whose ranges have no pending writes. */
   void keep(KeyCount query, KeyQuery.Answer answer) {
-    if (query.ranges().size() == 1 && answer.counts().length == 1) {
-      known.put(questionOf(query), new Known(with(answer, answer.counts()[0]), changes.size()));
-    }
+    known.put(questionOf(query), new Known(with(answer, answer.counts().clone()), changes.size()));
   }
 
   void wrote(byte[] key, boolean hidesStored, int gain) {
@@ -55,31 +53,32 @@ final class KnownCounts {
 
   /** Null if the keys must be counted. */
   KeyQuery.@Nullable Answer answer(KeyCount query) {
-    Known earlier = query.ranges().size() == 1 ? known.get(questionOf(query)) : null;
+    Known earlier = known.get(questionOf(query));
     if (earlier == null) {
       return null;
     }
-    KeyRange passed = query.passed(0, earlier.answer());
-    List<Change> since =
-        changes.subList(earlier.changes(), changes.size()).stream()
-            .filter(change -> passed.contains(change.key()))
-            .toList();
-    long count =
-        earlier.answer().counts()[0]
-            + since.stream().mapToInt(Change::gain).sum()
-            - snapshot.countPresent(
-                since.stream().filter(Change::hidesStored).map(Change::key).toList());
-    KeyQuery.Answer answer = with(earlier.answer(), count);
+    long[] counts = earlier.answer().counts().clone();
+    for (int i = 0; i < counts.length; i++) {
+      KeyRange passed = query.passed(i, earlier.answer());
+      List<Change> since =
+          changes.subList(earlier.changes(), changes.size()).stream()
+              .filter(change -> passed.contains(change.key()))
+              .toList();
+      counts[i] +=
+          since.stream().mapToInt(Change::gain).sum()
+              - snapshot.countPresent(
+                  since.stream().filter(Change::hidesStored).map(Change::key).toList());
+    }
+    KeyQuery.Answer answer = with(earlier.answer(), counts);
     keep(query, answer);
-    return count < query.limit() ? answer : null;
+    return answer.total() < query.limit() ? answer : null;
   }
 
   private static Question questionOf(KeyCount query) {
-    return new Question(query.range(0), query.reverse());
+    return new Question(query.ranges(), query.reverse());
   }
 
-  private KeyQuery.Answer with(KeyQuery.Answer answer, long count) {
-    return new KeyQuery.Answer(
-        List.of(), new long[] {count}, answer.stop(), snapshot.firstExpiry());
+  private KeyQuery.Answer with(KeyQuery.Answer answer, long[] counts) {
+    return new KeyQuery.Answer(List.of(), counts, answer.stop(), snapshot.firstExpiry());
   }
 }

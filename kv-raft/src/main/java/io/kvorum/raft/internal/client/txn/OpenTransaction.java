@@ -77,6 +77,9 @@ public final class OpenTransaction extends TransactionAttempt {
   /** The own writes that are copies of large values. */
   private final NavigableMap<byte[], Copy> copies = new TreeMap<>(Arrays::compareUnsigned);
 
+  private final ReplacedWrites<Mutation> replaced = new ReplacedWrites<>(writes);
+  private final ReplacedWrites<Copy> replacedCopies = new ReplacedWrites<>(copies);
+
   /** Updates of numbers that the log is to apply. The body has not read their results. */
   private final NavigableMap<byte[], List<Update>> deferred =
       new TreeMap<>(Arrays::compareUnsigned);
@@ -485,6 +488,7 @@ public final class OpenTransaction extends TransactionAttempt {
     checks.value(update.value());
     if (update.kind().isNumeric() && !knows(key)) {
       checkRoom(1, key.length + Long.BYTES);
+      replaced.keep(key);
       deferred.computeIfAbsent(key, first -> new ArrayList<>()).add(update);
       deferredCount++;
       bytes += key.length + Long.BYTES;
@@ -584,6 +588,11 @@ public final class OpenTransaction extends TransactionAttempt {
 
   /* The own and pending writes that a scan of this range sees. */
   private LastWrites lastWrites(KeyRange range, boolean reverse) {
+    return lastWrites(Ranges.within(writes, range), range, reverse);
+  }
+
+  private LastWrites lastWrites(
+      NavigableMap<byte[], Mutation> own, KeyRange range, boolean reverse) {
     NavigableSet<byte[]> keys = pending.keysIn(range);
     Function<byte[], Mutation> fetched =
         key -> {
@@ -594,8 +603,7 @@ public final class OpenTransaction extends TransactionAttempt {
           }
           return stored(key);
         };
-    return new LastWrites(
-        Ranges.within(writes, range), keys, key -> pending.stateOf(key, fetched), reverse);
+    return new LastWrites(own, keys, key -> pending.stateOf(key, fetched), reverse);
   }
 
   private void dropUpdates(byte[] key) {
@@ -672,13 +680,40 @@ public final class OpenTransaction extends TransactionAttempt {
     if (merged.hasPassedDeletes()) {
       emptied.scanned(range, reverse, found, found.size() < limit);
     }
+    unfinishedScans.remove(range);
+    return withCopies(found, copies);
+  }
+
+  private static List<KeyValue> withCopies(List<KeyValue> found, Map<byte[], Copy> copies) {
     found.replaceAll(
         entry -> {
           Copy copy = copies.get(entry.key());
           return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
         });
-    unfinishedScans.remove(range);
     return found;
+  }
+
+  /** Names the present state of a range, for {@link #scanAt}. */
+  int mark(KeyRange range) {
+    List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
+    int unused = replacedCopies.mark(); // the same number
+    return replaced.mark();
+  }
+
+  boolean hasWrittenSince(KeyRange range, int mark) {
+    return replaced.hasChanged(range, mark);
+  }
+
+  /** All entries of a range, without the writes since a mark. */
+  List<KeyValue> scanAt(KeyRange range, int mark, boolean reverse) {
+    unfinishedScans.add(range);
+    ScanProgress progress = new ScanProgress(range, range, reverse);
+    LastWrites last = lastWrites(replaced.at(range, mark), range, reverse);
+    List<KeyValue> found =
+        new MergedScan(snapshot, readTs, reverse).scan(range, Integer.MAX_VALUE, last, progress);
+    progress.passed().forEach(this::remember);
+    unfinishedScans.remove(range);
+    return withCopies(new ArrayList<>(found), replacedCopies.at(range, mark));
   }
 
   @Override
@@ -767,6 +802,8 @@ public final class OpenTransaction extends TransactionAttempt {
     Mutation earlier = writes.get(mutation.key());
     long freed = earlier == null ? 0 : TurnWrites.size(earlier);
     checkRoom(earlier == null ? 1 : 0, size - freed);
+    replaced.keep(mutation.key());
+    replacedCopies.keep(mutation.key());
     Mutation unused = writes.put(mutation.key(), mutation);
     if (values(mutation) > 0) {
       emptied.filled(mutation.key());

@@ -14,10 +14,12 @@ import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.raft.internal.group.turns.TurnWrites;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,6 +99,29 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
   @Override
   public final List<KeyValue> scan(KeyRange range, int limit) {
     return listed(scan(range, limit, false), false);
+  }
+
+  @Override
+  public final Function<KeyRange, @Nullable List<KeyValue>> freeze(
+      KeyRange range, boolean reverse) {
+    thread.check();
+    Map<OpenTransaction, Integer> marks = new HashMap<>();
+    partsFor(range).forEach((piece, part) -> marks.put(part, part.mark(piece)));
+    return rest -> {
+      thread.check();
+      if (marks.entrySet().stream()
+          .noneMatch(at -> at.getKey().hasWrittenSince(rest, at.getValue()))) {
+        return null;
+      }
+      List<KeyValue> found = new ArrayList<>();
+      partsFor(rest)
+          .forEach(
+              (piece, part) ->
+                  found.addAll(
+                      reverse ? 0 : found.size(),
+                      part.scanAt(piece, Objects.requireNonNull(marks.get(part)), reverse)));
+      return listed(found, reverse);
+    };
   }
 
   private List<KeyValue> listed(List<KeyValue> found, boolean reverse) {
