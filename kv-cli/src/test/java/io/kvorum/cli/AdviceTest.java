@@ -24,8 +24,6 @@ import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.Schemas;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -232,27 +230,6 @@ final class AdviceTest extends OneNodeFixture {
       assertThat(next.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isNotNull();
       assertThat(problems("The lock")).isEmpty();
     }
-  }
-
-  @Test
-  void theWayBackOfAnImportPrecedesItsWrites(@TempDir Path dir) throws IOException {
-    Table<Long, User> table = TableService.first(kv, "back");
-    table.insert(TableService.user(1));
-    kv.put(bytes("plain key"), bytes("old"));
-    String rows =
-        run(
-                0,
-                "tables import back "
-                    + Files.writeString(dir.resolve("r"), "id,city\n1,Rome\n2,Pisa"))
-            .err();
-    String keys =
-        run(0, "import " + Files.writeString(dir.resolve("k"), "key,value\nplain key,new")).err();
-
-    paste(rows, "--overwrite", "--yes");
-    paste(keys, "--overwrite", "--yes");
-
-    assertThat(TableService.rows(table)).containsExactly(TableService.user(1));
-    assertThat(kv.get(bytes("plain key"))).isEqualTo(bytes("old"));
   }
 
   @Test

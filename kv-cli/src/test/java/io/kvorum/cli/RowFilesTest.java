@@ -408,7 +408,7 @@ class RowFilesTest {
     }
     Run swap = done(load("spot.row,spot.number,guest\nA,1,Bo\nA,2,Ada"));
     assertThat(all(seats)).extracting(Seat::guest).containsExactly("Bo", "Ada");
-    done(Run.pasted(swap.err(), "--until", "--yes"));
+    done(Run.pasted(swap.err(), "undo", "--yes"));
     assertThat(all(seats)).extracting(Seat::guest).containsExactly("Ada", "Bo");
   }
 

@@ -215,6 +215,32 @@ final class UndoFromBackupsTest {
   }
 
   @Test
+  void anImportOverGroupsIsRevertedFromTheHistoryAndFromBackups() throws IOException {
+    Path backups = folder.resolve("backups");
+    Path file = Files.writeString(folder.resolve("bad.csv"), "key,value\nm/a,x\nm/b,x\nm/b2,x\n");
+    try (KvNode node = start(builder(), 4)) {
+      ReplicatedKv kv = node.kv();
+      kv.put(bytes("m/a"), bytes("a"), Duration.ofHours(1));
+      kv.put(bytes("m/b"), bytes("b"));
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.cluster().createGroup("second", PATIENCE);
+      node.groups().move(KeyRange.prefix(bytes("m/b")), "second", PATIENCE);
+      var whole = kv.scan(KeyRange.all(), 100);
+      var expiry = kv.expiryOf(bytes("m/a"));
+
+      for (List<String> source : List.of(List.<String>of(), List.of("--backups=" + backups))) {
+        Run imported = Run.of("import", "--at=" + address, file.toString());
+        node.groups().backup(backups);
+        Run run = Run.pasted(imported.err(), "undo", words(source, "--yes"));
+
+        assertThat(run.out()).as(run.err()).contains("Done: 3 keys");
+        assertThat(kv.scan(KeyRange.all(), 100)).isEqualTo(whole);
+        assertThat(kv.expiryOf(bytes("m/a"))).isEqualTo(expiry);
+      }
+    }
+  }
+
+  @Test
   void backupsThatEndBeforeTheMomentRevertNoEarlierWrite() {
     try (KvNode node = start(builder(), 4)) {
       Path old = folder.resolve("backups");

@@ -150,8 +150,7 @@ final class UndoTest {
     try (AuditLines audit = new AuditLines()) {
       Run imported = Run.of("import", at, file.toString());
       span = audit.undoOptions("import");
-      assertThat(imported.err())
-          .contains("may have been overwritten", String.join(" ", span).replace('=', ' '));
+      assertThat(imported.err()).contains("may have been overwritten", span[0].replace('=', ' '));
       assertThat(audit.of("import").get(0)).contains("bad.csv", "prefix=imported/ outcome=started");
     }
     map.put("b", "later");

@@ -2,6 +2,7 @@
 package io.kvorum.cli.folder;
 
 import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -70,6 +71,16 @@ public record RunFolder(Path path, boolean temporary) {
       throw new InvalidInputException(
           "no temporary folder can be created in " + parent + ": " + DiskError.reason(e));
     }
+  }
+
+  /** The failure of a file in the default temporary folder. */
+  public static KvException noTemporaryFile(IOException e) {
+    return new KvException(
+        "a temporary file in "
+            + System.getProperty("java.io.tmpdir")
+            + " cannot be used: "
+            + DiskError.reason(e),
+        e);
   }
 
   /** Bytes of all regular files below, a file with several names (a hard link) counted once. */

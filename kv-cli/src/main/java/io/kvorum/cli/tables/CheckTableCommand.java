@@ -4,8 +4,8 @@ package io.kvorum.cli.tables;
 import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
+import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.rows.TextsByKey;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Defect;
@@ -93,7 +93,7 @@ final class CheckTableCommand implements Callable<Integer> {
         }
       }
     } catch (IOException e) {
-      throw Source.noTemporaryFile(e);
+      throw RunFolder.noTemporaryFile(e);
     }
   }
 }

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.data.Expiries;
+import io.kvorum.records.internal.Description;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.function.LongSupplier;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param before the state to go back to
  * @param after the state at the end of the mistake; null if it is not known, and the mistake is
  *     taken to be a delete
+ * @param imported the writes of the mistake, if it is an import; {@code after} is then {@code
+ *     before}
  * @param overwrites whether values are replaced that are newer than the mistake
  * @param isWhole whether the keys refer to each other, so that those which the mistake has spared
  *     must be as they were, too
@@ -26,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 record Comparison(
     State before,
     @Nullable State after,
+    @Nullable ImportedKeys imported,
     State now,
     boolean overwrites,
     boolean isWhole,
@@ -51,22 +55,27 @@ record Comparison(
 
   /** This comparison without a state after the mistake. */
   Comparison twoWay() {
-    return new Comparison(before, null, now, overwrites, isWhole, withSessions, millis);
+    return new Comparison(before, null, null, now, overwrites, isWhole, withSessions, millis);
   }
 
   /** This comparison for the keys of a queue. */
   Comparison asWhole() {
-    return new Comparison(before, after, now, overwrites, true, withSessions, millis);
+    return new Comparison(before, after, imported, now, overwrites, true, withSessions, millis);
   }
 
-  /** Whether the mistake is known to have changed no key of the range. */
-  boolean hasSpared(KeyRange range) throws IOException {
-    if (after == null) {
+  /** Whether the mistake is known to have changed no key of the table. */
+  boolean hasSpared(Description table) throws IOException {
+    // An interrupted undo may have deleted all keys that the journal has.
+    if (after == null || (imported != null && table.isClosed())) {
       return false;
     }
     boolean[] isChanged = {false};
-    new Comparison(before, null, after, true, false, withSessions, millis)
-        .walk(range, finding -> isChanged[0] |= finding.verdict().writes());
+    if (imported != null) {
+      walk(table.keys(), finding -> isChanged[0] |= imported.contains(finding.key()));
+    } else {
+      new Comparison(before, null, null, after, true, false, withSessions, millis)
+          .walk(table.keys(), finding -> isChanged[0] |= finding.verdict().writes());
+    }
     return !isChanged[0];
   }
 
@@ -76,7 +85,7 @@ record Comparison(
       return;
     }
     try (State.Walk first = before.walk(range);
-        State.Walk second = after == null ? null : after.walk(range);
+        State.Walk second = after == null || imported != null ? null : after.walk(range);
         State.Walk third = now.walk(range)) {
       Head old = new Head(first);
       Head mistaken = new Head(second);
@@ -105,15 +114,29 @@ record Comparison(
     Verdict verdict;
     if (areSame(wanted, current, clock)) {
       verdict = wanted == null && old != null ? Verdict.EXPIRED : Verdict.UNCHANGED;
-    } else if (after != null && !isWhole && areSame(wanted, wrong, clock)) {
+    } else if (imported != null
+        ? !imported.contains(key)
+        : after != null && !isWhole && areSame(wanted, wrong, clock)) {
       verdict = Verdict.UNCHANGED;
-    } else if (!overwrites && !areSame(wrong, current, clock)) {
+    } else if (imported != null
+        ? !isImported(imported, old, wanted, present)
+        : !overwrites && !areSame(wrong, current, clock)) {
       verdict = Verdict.KEEP_NEWER;
     } else {
       verdict =
           current == null ? Verdict.BRING_BACK : wanted == null ? Verdict.DELETE : Verdict.REPLACE;
     }
     return new Finding(key, verdict, wanted, current);
+  }
+
+  /* An old value that has expired may have done so before or after the import. */
+  private static boolean isImported(
+      ImportedKeys imported,
+      @Nullable Version old,
+      @Nullable Version alive,
+      @Nullable Version present) {
+    return present != null
+        && (imported.hasReplaced(old, present) || imported.hasReplaced(alive, present));
   }
 
   private static boolean endsWithLease(@Nullable Version version) {

@@ -54,7 +54,12 @@ final class TableUndo {
     this.table = table;
     reset =
         new UndoRequest(
-            requireNonNull(table.keys().start()), request.before(), 0, true, request.source());
+            requireNonNull(table.keys().start()),
+            request.before(),
+            0,
+            true,
+            null,
+            request.source());
     byte[] key = schemas.schemaKey(table.name());
     Version before = states.before().get(key);
     Version after = states.after() == null ? null : states.after().get(key);

@@ -60,7 +60,7 @@ final class Undo implements AutoCloseable {
       KeyRange rest = KeyRange.prefix(request.prefix());
       for (Description table : tables) {
         comparison.walk(KeyRange.of(rest.start(), table.keys().start()), kept);
-        if (!comparison.hasSpared(table.keys())) {
+        if (!comparison.hasSpared(table)) {
           TableUndo undo = new TableUndo(schemas, table, comparison, request);
           if (undo.plan(preview, progress)) {
             changed.add(undo);

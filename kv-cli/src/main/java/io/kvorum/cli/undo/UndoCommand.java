@@ -84,6 +84,12 @@ public final class UndoCommand implements Callable<Integer> {
   private boolean overwrite;
 
   @Option(
+      names = "--journal",
+      paramLabel = "FILE",
+      description = "revert only the import that wrote this file")
+  private @Nullable Path journal;
+
+  @Option(
       names = "--backups",
       paramLabel = "FOLDER",
       description =
@@ -126,6 +132,8 @@ public final class UndoCommand implements Callable<Integer> {
               + " --time or --timestamp");
     } else if (until != null && after < before) {
       throw new InvalidInputException("--until must not be earlier than --time or --timestamp");
+    } else if (journal != null && (until != null || overwrite)) {
+      throw new InvalidInputException("--journal cannot be combined with --until or --overwrite");
     } else if (Comparison.isOfLock(keys)) {
       throw new InvalidInputException(
           "locks are not restored by kv undo; their holders must acquire them again");
@@ -144,6 +152,7 @@ public final class UndoCommand implements Callable<Integer> {
     }
     RunFolder scratch = RunFolder.temporaryIn(tempDir, "kv-undo");
     try (Cleanup unused = Cleanup.ofFolder(scratch);
+        ImportedKeys imported = journal == null ? null : new ImportedKeys(journal, before);
         RunningMember cluster = keySpace.toRunning("kv undo")) {
       CommandStore store = cluster.store().withTimeout(TIMEOUT);
       ReplicatedKv kv = store.kv();
@@ -153,9 +162,16 @@ public final class UndoCommand implements Callable<Integer> {
           Undo undo =
               prepare(
                   moments,
+                  imported,
                   cluster,
                   kv,
-                  new UndoRequest(keys, before, after, overwrite, source()),
+                  new UndoRequest(
+                      keys,
+                      before,
+                      after,
+                      overwrite,
+                      journal == null ? null : journal.toAbsolutePath(),
+                      source()),
                   scratch.path())) {
         CommandEvent event =
             CommandEvent.of("undo")
@@ -178,13 +194,19 @@ public final class UndoCommand implements Callable<Integer> {
   }
 
   private Undo prepare(
-      Moments moments, RunningMember cluster, ReplicatedKv kv, UndoRequest asked, Path scratch)
+      Moments moments,
+      @Nullable ImportedKeys imported,
+      RunningMember cluster,
+      ReplicatedKv kv,
+      UndoRequest asked,
+      Path scratch)
       throws IOException {
     State before = moments.before(asked.before(), until != null);
     Comparison comparison =
         new Comparison(
             before,
-            until == null ? null : moments.after(asked.until()),
+            imported != null ? before : until == null ? null : moments.after(asked.until()),
+            imported,
             State.of(kv, ReadOptions.linearizable()),
             overwrite,
             false,
@@ -197,7 +219,8 @@ public final class UndoCommand implements Callable<Integer> {
             : asked.before();
     return new Undo(
         Schemas.of(kv),
-        new UndoRequest(asked.prefix(), moment, asked.until(), overwrite, asked.source()),
+        new UndoRequest(
+            asked.prefix(), moment, asked.until(), overwrite, asked.journal(), asked.source()),
         comparison,
         scratch);
   }
@@ -255,19 +278,25 @@ public final class UndoCommand implements Callable<Integer> {
             : (undo.unreverted() == 0 ? "Done: " : "Partly done: ")
                 + writer.summary()
                 + "."
-                + (undo.unreverted() == 0
-                    ? ""
-                    : " "
-                        + undo.unreverted()
-                        + (undo.unreverted() == 1
-                            ? " row was written again after --until, and is not reverted; --overwrite resets it."
-                            : " rows were written again after --until, and are not reverted; --overwrite resets them."))
+                + unreverted(undo.unreverted())
                 + (writer.raced() == 0
                     ? ""
                     : " "
                         + writer.raced()
                         + " others were written meanwhile, and keep their values."));
     return 0;
+  }
+
+  private String unreverted(long rows) {
+    if (rows == 0) {
+      return "";
+    }
+    return " "
+        + rows
+        + (rows == 1 ? " row was" : " rows were")
+        + (journal == null ? " written again after --until" : " also written by others")
+        + (rows == 1 ? ", and is not reverted" : ", and are not reverted")
+        + (journal != null ? "." : "; --overwrite resets " + (rows == 1 ? "it." : "them."));
   }
 
   private static void write(Undo undo, PlanWriter writer, Terminal terminal) {
@@ -292,9 +321,11 @@ public final class UndoCommand implements Callable<Integer> {
     List<String> remarks = new ArrayList<>();
     if (preview.count(Verdict.KEEP_NEWER) > 0) {
       remarks.add(
-          "newer values stay; "
-              + (until == null ? "--until reverts the writes up to a moment, and " : "")
-              + "--overwrite replaces them all");
+          journal != null
+              ? "keys that others have written too keep their present values"
+              : "newer values stay; "
+                  + (until == null ? "--until reverts the writes up to a moment, and " : "")
+                  + "--overwrite replaces them all");
     }
     if (preview.count(Verdict.LEFT_OUT) > 0) {
       remarks.add("locks, announced keys and HTTP sessions are left out");

@@ -8,6 +8,10 @@
  * bounded. A state of the history is held as a snapshot until the command ends. {@code PlanWriter}
  * makes each change only if its key is still as the comparison has seen it.
  *
+ * <p>The journal of an import takes the place of the state after the mistake. A key is reverted
+ * only if the import has written its present version, and had found the value of the state before.
+ * The end of the import would not do as a moment, because the service writes between its commits.
+ *
  * <p>The command keeps no state between runs. A key that was brought back compares as unchanged, so
  * a second run does the rest.
  *

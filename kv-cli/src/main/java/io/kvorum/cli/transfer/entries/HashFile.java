@@ -3,6 +3,7 @@ package io.kvorum.cli.transfer.entries;
 
 import io.kvorum.api.internal.codec.Hashes;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.transfer.format.Source;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -52,7 +53,7 @@ public final class HashFile implements AutoCloseable {
       try {
         grow();
       } catch (IOException e) {
-        throw Source.noTemporaryFile(e);
+        throw RunFolder.noTemporaryFile(e);
       }
     }
     return ABSENT;
@@ -101,7 +102,7 @@ public final class HashFile implements AutoCloseable {
         file.close();
       }
     } catch (IOException e) {
-      throw Source.noTemporaryFile(e);
+      throw RunFolder.noTemporaryFile(e);
     }
   }
 }

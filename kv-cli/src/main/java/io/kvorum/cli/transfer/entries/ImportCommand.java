@@ -9,9 +9,9 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.AuditedWrites;
+import io.kvorum.cli.data.ImportJournal;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.KeySpaceOptions;
-import io.kvorum.cli.data.WayBack;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.cli.text.JsonObject;
@@ -159,20 +159,22 @@ public final class ImportCommand implements Callable<Integer> {
   private void write(
       Source source, KeySpace to, RecordsCheck records, byte[] prefix, int maxValueBytes) {
     Terminal terminal = Terminal.of(spec);
-    Loading loading = new Loading(to, keepExisting, records::markOf);
     long before = to.timestamp(KeyRange.prefix(prefix));
     boolean mayOverwrite =
         !keepExisting && before != 0 && !to.kv().scan(KeyRange.prefix(prefix), 1).isEmpty();
-    WayBack wayBack = new WayBack(terminal, prefix, before);
-    if (mayOverwrite) {
-      wayBack.announce();
-    }
+    ImportJournal journal =
+        mayOverwrite ? new ImportJournal(to.kv(), terminal, prefix, before) : null;
+    Loading loading = new Loading(to, keepExisting, records::markOf, journal);
     CommandEvent event =
         CommandEvent.of("import").with("file", source.name()).with("prefix", prefix);
-    try (AuditedRun audit = new AuditedRun(to, event, before)) {
+    try (journal;
+        AuditedRun audit = new AuditedRun(to, event, before)) {
       records.write(
           visitor -> source.read("importing", maxValueBytes, new Notices(), visitor), loading);
       audit.done(loading.written(), loading.lastCommitTs());
+      if (journal != null && loading.lastCommitTs() > 0) {
+        journal.conclude("existing values may have been overwritten; that can be reverted");
+      }
     } catch (InvalidInputException | InvalidArgumentException | KvException e) {
       throw new KvException(
           e.getMessage() + " (" + loading.settle() + " entries were written before the failure)",
@@ -183,11 +185,6 @@ public final class ImportCommand implements Callable<Integer> {
     }
     if (loading.kept() > 0) {
       terminal.say(loading.kept() + " entries were left out, because their keys have values");
-    }
-    if (mayOverwrite && loading.lastCommitTs() > 0) {
-      wayBack.conclude(
-          "existing values may have been overwritten; that can be seen and reverted",
-          loading.lastCommitTs());
     }
     if (json) {
       terminal.print(new JsonObject().with("entries", loading.written()).toString());

@@ -7,6 +7,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.cli.data.AuditedWrites;
 import io.kvorum.cli.data.ConditionalWrite;
 import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.ImportJournal;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Place;
@@ -40,6 +41,7 @@ final class Loading implements EntryVisitor {
   private final KeySpace keys;
   private final boolean keepsExisting;
   private final Function<byte[], @Nullable ImportMark> reservations;
+  private final @Nullable ImportJournal journal;
   private final Deque<Sent> underWay = new ArrayDeque<>();
   private Map<ByteBuffer, Mutation.Put> batch = new LinkedHashMap<>();
   private int batchBytes;
@@ -52,7 +54,11 @@ final class Loading implements EntryVisitor {
    * @param reservations gives the reservation that the commit of a key must check, if any
    */
   Loading(
-      KeySpace keys, boolean keepsExisting, Function<byte[], @Nullable ImportMark> reservations) {
+      KeySpace keys,
+      boolean keepsExisting,
+      Function<byte[], @Nullable ImportMark> reservations,
+      @Nullable ImportJournal journal) {
+    this.journal = journal;
     this.reservations = reservations;
     this.keepsExisting = keepsExisting;
     this.keys = keys;
@@ -81,7 +87,9 @@ final class Loading implements EntryVisitor {
     expired += all - batch.size();
     List<Mutation> puts =
         batch.values().stream().<Mutation>map(put -> Expiries.accepted(put, now)).toList();
-    if (keepsExisting || !reservationsOf(puts).isEmpty()) {
+    if (journal != null) {
+      count(puts, journal.commit(puts, checkOf(puts)));
+    } else if (keepsExisting || !reservationsOf(puts).isEmpty()) {
       commit(puts, !keepsExisting);
     } else if (!puts.isEmpty()) {
       underWay.add(new Sent(puts.size(), keys.write(puts)));
@@ -101,11 +109,18 @@ final class Loading implements EntryVisitor {
   void commit(List<Mutation> puts, boolean overwrites) {
     List<ConditionalWrite> writes =
         puts.stream().map(put -> new ConditionalWrite(put, Objects::isNull)).toList();
-    Consumer<Transaction> check = tx -> reservationsOf(puts).forEach(each -> each.checkOwner(tx));
-    ConditionalWrite.Result result =
+    count(
+        puts,
         overwrites
-            ? ConditionalWrite.force(keys.kv(), writes, check)
-            : ConditionalWrite.commit(keys.kv(), writes, check);
+            ? ConditionalWrite.force(keys.kv(), writes, checkOf(puts))
+            : ConditionalWrite.commit(keys.kv(), writes, checkOf(puts)));
+  }
+
+  private Consumer<Transaction> checkOf(List<Mutation> puts) {
+    return tx -> reservationsOf(puts).forEach(each -> each.checkOwner(tx));
+  }
+
+  private void count(List<Mutation> puts, ConditionalWrite.Result result) {
     written += result.written();
     kept += puts.size() - result.written();
     committed(result.commitTs());
@@ -127,7 +142,7 @@ final class Loading implements EntryVisitor {
 
   private void awaitFirst() {
     Sent first = underWay.remove();
-    lastCommitTs = Math.max(lastCommitTs, AuditedWrites.await(first.write()).timestamp());
+    committed(AuditedWrites.await(first.write()).timestamp());
     written += first.entries();
   }
 

@@ -2,7 +2,6 @@
 package io.kvorum.cli.transfer.format;
 
 import io.kvorum.api.DiskError;
-import io.kvorum.api.KvException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.Progress;
@@ -98,15 +97,6 @@ public final class Source implements AutoCloseable {
         StandardOpenOption.DELETE_ON_CLOSE);
   }
 
-  public static KvException noTemporaryFile(IOException e) {
-    return new KvException(
-        "a temporary file in "
-            + System.getProperty("java.io.tmpdir")
-            + " cannot be used: "
-            + DiskError.reason(e),
-        e);
-  }
-
   private static FileChannel copy(InputStream in) throws IOException {
     FileChannel copy = temporaryFile();
     try {
@@ -189,9 +179,10 @@ public final class Source implements AutoCloseable {
 
   private void readText(String task, Content reading) throws IOException {
     try (Progress progress = new Progress(task, "bytes", content.size())) {
-      BufferedReader text = text(progress);
+      Text counted = () -> InputText.open(new FromStart(progress::reached), options.charset);
+      BufferedReader text = counted.open();
       if (isJson(text)) {
-        reading.readJson(() -> text(progress));
+        reading.readJson(counted);
       } else {
         reading.readCsv(this, text);
       }
@@ -210,10 +201,6 @@ public final class Source implements AutoCloseable {
             name + " is compressed; " + advice + " into this command, with - as the file");
       }
     }
-  }
-
-  private BufferedReader text(Progress progress) throws IOException {
-    return InputText.open(new FromStart(progress::reached), options.charset);
   }
 
   private boolean isJson(BufferedReader text) throws IOException {

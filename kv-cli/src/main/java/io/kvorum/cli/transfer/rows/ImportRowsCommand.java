@@ -7,11 +7,12 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AuditedRun;
 import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.ImportJournal;
 import io.kvorum.cli.data.RowText;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
-import io.kvorum.cli.data.WayBack;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
@@ -103,7 +104,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
         summarize(plan);
       }
     } catch (IOException e) {
-      throw Source.noTemporaryFile(e);
+      throw RunFolder.noTemporaryFile(e);
     }
     return 0;
   }
@@ -142,14 +143,13 @@ public final class ImportRowsCommand implements Callable<Integer> {
   private void write(RunningMember to, Rows table, String source, ImportPlan plan) {
     KeyRange keys = table.description().keys();
     long before = to.timestamp(keys);
-    long after;
-    WayBack wayBack = new WayBack(common.terminal(), requireNonNull(keys.start()), before);
-    wayBack.announce();
     CommandEvent event = TableOptions.event("import-rows", table).with("file", source);
-    try (AuditedRun audit = new AuditedRun(to, event, before);
+    try (ImportJournal journal =
+            new ImportJournal(to.kv(), common.terminal(), requireNonNull(keys.start()), before);
+        AuditedRun audit = new AuditedRun(to, event, before);
         Progress progress =
             new Progress("importing", "rows", plan.count(Fate.ADDED) + plan.count(Fate.CHANGED))) {
-      RowLoading loading = new RowLoading(to, table, source, progress);
+      RowLoading loading = new RowLoading(to, table, source, journal, progress);
       try {
         plan.forEach(loading::add);
         loading.finish();
@@ -161,10 +161,9 @@ public final class ImportRowsCommand implements Callable<Integer> {
                 + " written; run the command again for the rest)",
             e);
       }
-      after = to.timestamp(keys);
-      audit.done(loading.written(), after);
+      audit.done(loading.written(), to.timestamp(keys));
+      journal.conclude("the import can be reverted");
     }
-    wayBack.conclude("the import can be reverted", after);
   }
 
   private void summarize(ImportPlan plan) {

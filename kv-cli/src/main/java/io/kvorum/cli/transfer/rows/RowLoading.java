@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.cli.data.Expiries;
+import io.kvorum.cli.data.ImportJournal;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
@@ -34,12 +35,13 @@ final class RowLoading {
   private final StepLoop loop;
   private final Rows table;
   private final String file;
+  private final ImportJournal journal;
   private final Progress progress;
   private final List<List<RowSpool.Change>> batch = new ArrayList<>();
   private long batchBytes;
   private long written;
 
-  RowLoading(RunningMember to, Rows table, String file, Progress progress) {
+  RowLoading(RunningMember to, Rows table, String file, ImportJournal journal, Progress progress) {
     this.to = to;
     this.loop =
         new StepLoop(to.kv(), "the import into " + table.description(), BATCH_ROWS, BATCH_BYTES)
@@ -50,6 +52,7 @@ final class RowLoading {
                         || e instanceof FieldException);
     this.table = table;
     this.file = file;
+    this.journal = journal;
     this.progress = progress;
   }
 
@@ -93,13 +96,15 @@ final class RowLoading {
       List<List<RowSpool.Change>> done =
           loop.commit(
               (tx, step) -> {
+                journal.begin(tx);
                 List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
                 List<RowSpool.Change> rows = part.stream().flatMap(List::stream).toList();
                 checkUnchanged(tx, rows.stream().filter(row -> row.expected() != 0).toList());
-                table.putAll(
+                var fields = rows.stream().map(RowSpool.Change::fields).toList();
+                journal.add(
                     tx,
-                    rows.stream().map(RowSpool.Change::fields).toList(),
-                    i -> expiry(rows.get(i).expireAt(), now));
+                    fields.stream().map(table::storeKeyOf).toList(),
+                    () -> table.putAll(tx, fields, i -> expiry(rows.get(i).expireAt(), now)));
                 return part;
               });
       written += done.stream().mapToInt(List::size).sum();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.transfer.format.SharedStrings;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.records.internal.Json;
@@ -52,7 +53,7 @@ final class RowSpool implements AutoCloseable {
       out.writeLong(change.expected());
       out.write(json);
     } catch (IOException e) {
-      throw Source.noTemporaryFile(e);
+      throw RunFolder.noTemporaryFile(e);
     }
     end += HEAD_BYTES + json.length;
     return end - HEAD_BYTES - json.length;
@@ -83,7 +84,7 @@ final class RowSpool implements AutoCloseable {
       out.flush();
       return SharedStrings.read(file, offset, length);
     } catch (IOException e) {
-      throw Source.noTemporaryFile(e);
+      throw RunFolder.noTemporaryFile(e);
     }
   }
 

@@ -137,7 +137,7 @@ final class RecordsCheckTest extends OneNodeFixture {
             beforeEntries.run();
             file.accept(visitor);
           },
-          new Loading(to, false, check::markOf));
+          new Loading(to, false, check::markOf, null));
     }
   }
 }

@@ -119,6 +119,11 @@ public final class Rows {
     return key(value);
   }
 
+  /** The key that a row with these fields has in {@link #range}. */
+  public byte[] storeKeyOf(Map<String, ?> fields) {
+    return store.rowKey(keyOf(fields));
+  }
+
   /** For each key its row, or null, in one read. */
   public List<@Nullable Row> getAll(List<byte[]> primaryKeys) {
     List<byte[]> wanted = primaryKeys.stream().map(store::rowKey).toList();
