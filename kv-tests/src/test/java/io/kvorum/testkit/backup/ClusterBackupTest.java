@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
@@ -122,6 +123,31 @@ class ClusterBackupTest {
     in("restored").restore(backups());
     try (KvNode restored = Folders.start(in("restored"))) {
       assertThat(restored.groups().get("far").kv().get(KEY)).isEqualTo(KEY);
+    }
+  }
+
+  @Test
+  void aGroupThatWaitsForAMemberHoldsUpNoRestorePointAndIsHeldOnceItBegins() {
+    String members = "kv-0=" + addresses.get(0) + ",kv-1=" + addresses.get(1);
+    try (KvNode keeper = in("n0").peer("kv-0").group(members).start();
+        KvNode other = in("n1").peer("kv-1").group(members).start()) {
+      keeper.kv().withTimeout(PATIENCE).put(KEY, KEY);
+      KvGroup own = keeper.groups().add("own", members);
+      KvGroup unusedGroup = other.groups().add("far", members);
+      try (ClusterBackup kept = keeper.keepClusterBackups(backups(), SELDOM)) {
+        eventually(() -> Files.exists(backups().resolve("NEWEST")));
+        assertThat(kept.problem()).isEmpty();
+      }
+      assertThat(backups().resolve("groups")).doesNotExist();
+
+      unusedGroup = other.groups().add("own", members);
+      own.kv().withTimeout(PATIENCE).put(KEY, KEY);
+      assertThat(keeper.groups().backup(backups())).isNotNull();
+    }
+    in("restored").restore(backups());
+    try (KvNode restored = Folders.start(in("restored"))) {
+      assertThat(restored.groups().all()).containsOnlyKeys("own");
+      assertThat(restored.groups().get("own").kv().get(KEY)).isEqualTo(KEY);
     }
   }
 

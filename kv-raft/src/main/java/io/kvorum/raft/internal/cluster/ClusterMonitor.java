@@ -86,7 +86,7 @@ public final class ClusterMonitor implements AdditionalGroups {
   }
 
   @Override
-  public Optional<String> behind() {
+  public Optional<String> behind(boolean onlyBegun) {
     if (!hasHeardEnough && !heard.containsAll(members().keySet())) {
       return Optional.of("the node is discovering its additional groups from the other nodes");
     } else if (isNew) {
@@ -95,9 +95,14 @@ public final class ClusterMonitor implements AdditionalGroups {
     }
     return replicas.additional().values().stream()
         .filter(hosted -> !hosted.isRemoved() && !isMoving(hosted))
+        .filter(hosted -> !onlyBegun || !hasEmptyLog(hosted))
         .flatMap(
             hosted -> hosted.behind().map(why -> "group " + hosted.name() + ": " + why).stream())
         .reduce((some, more) -> some + "; " + more);
+  }
+
+  private static boolean hasEmptyLog(HostedReplica hosted) {
+    return hosted.running().filter(own -> own.server().configuration().index() < 0).isPresent();
   }
 
   @Override

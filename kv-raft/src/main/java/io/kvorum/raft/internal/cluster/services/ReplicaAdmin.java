@@ -43,7 +43,7 @@ public final class ReplicaAdmin implements Replica.Attachment {
             replica.server(),
             state.store(),
             state.applied()::last,
-            () -> replica.health().ready().isYes(),
+            () -> replica.health().hasAllData(),
             state.lifecycle()::isClosing,
             replica.blobs(),
             context.blobs().readers(),

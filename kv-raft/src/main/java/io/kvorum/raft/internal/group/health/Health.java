@@ -74,23 +74,31 @@ public final class Health {
 
   /** Whether calls should be sent to this replica now. */
   public HealthAnswer ready() {
+    return obstacle()
+        .or(() -> groupsBehind(false))
+        .map(HealthAnswer::no)
+        .orElseGet(() -> HealthAnswer.yes(role() + lowSpace() + caughtUp.losses()));
+  }
 
+  /** As {@link #ready}, but a group that has not begun does not count: it has no data. */
+  public boolean hasAllData() {
+    return obstacle().or(() -> groupsBehind(true)).isEmpty();
+  }
+
+  private Optional<String> obstacle() {
     return ended()
         .or(unready)
         .or(fitness::unready)
         .or(this::cutOff)
         .or(caughtUp::behind)
-        .or(progress::unready)
-        .or(this::groupsBehind)
-        .map(HealthAnswer::no)
-        .orElseGet(() -> HealthAnswer.yes(role() + lowSpace() + caughtUp.losses()));
+        .or(progress::unready);
   }
 
   /** The status that this replica reports to the others. Never blocks. */
   public PeerAnswer.NodeStatus nodeStatus() {
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
     additional.get().ifPresent(groups -> groups.describe(status));
-    groupsBehind().ifPresent(status::setGroupsBehind);
+    groupsBehind(false).ifPresent(status::setGroupsBehind);
     ended().or(this::cutOff).or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
     status
@@ -123,8 +131,8 @@ public final class Health {
     return live.isYes() ? Optional.empty() : Optional.of(live.reason());
   }
 
-  private Optional<String> groupsBehind() {
-    return additional.get().flatMap(AdditionalGroups::behind);
+  private Optional<String> groupsBehind(boolean onlyBegun) {
+    return additional.get().flatMap(groups -> groups.behind(onlyBegun));
   }
 
   private String lowSpace() {
