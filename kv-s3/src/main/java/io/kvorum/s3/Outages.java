@@ -3,6 +3,7 @@ package io.kvorum.s3;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
+import io.kvorum.raft.internal.backup.storage.BucketWaits;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,6 +19,7 @@ final class Outages {
   static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private static final Backoff BACKOFF = Backoff.ofMillis(250, 4_000);
+  private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Duration patience;
   private final Ticker ticker;
@@ -47,7 +49,7 @@ final class Outages {
     return failure.getCause() instanceof Outage;
   }
 
-  /** Throws the last failure once the outage has lasted too long. */
+  /** Throws the last failure once the outage has lasted too long. See {@link BucketWaits}. */
   <T, E extends Exception> T waitOut(Step<T, E> step) throws E {
     long failedNanos = 0;
     for (int failures = 0; ; failures++) {
@@ -66,9 +68,11 @@ final class Outages {
               e.getMessage(),
               patience.toSeconds());
         }
-        ticker.pause(
-            failures == 0 ? 0 : BACKOFF.nanos(failures - 1),
-            "while waiting for an unavailable bucket");
+        long pause = failures == 0 ? 0 : BACKOFF.nanos(failures - 1);
+        for (long left = pause; left > 0; left -= POLL_NANOS) {
+          BucketWaits.check();
+          ticker.pause(Math.min(left, POLL_NANOS), "while waiting for an unavailable bucket");
+        }
       }
     }
   }

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.Routes;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -51,6 +53,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests and bytes of backups follow the new commits, not the history or the failures. */
 @Tag("slow")
@@ -324,6 +327,23 @@ class BucketCostTest {
       assertThat(server.items.keySet()).filteredOn(key -> key.endsWith("/CURRENT")).hasSize(1);
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("last");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBackupThatWaitsOutAnOutageEndsWithItsNode(boolean isOfAll) {
+    CompletableFuture<Object> backup;
+    try (KvNode node = open(dir.resolve("node"))) {
+      put(node, "any");
+      server.calls.clear();
+      server.rule = call -> Fault.AWAY;
+      backup =
+          CompletableFuture.supplyAsync(
+              () -> isOfAll ? node.groups().backup(folder) : node.backup(folder),
+              task -> new Thread(task).start());
+      until(() -> server.calls.size() > 3);
+    }
+    assertThatThrownBy(backup::join).hasCauseInstanceOf(CancelledException.class);
   }
 
   @Test

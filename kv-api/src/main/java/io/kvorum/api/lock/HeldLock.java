@@ -95,7 +95,7 @@ public final class HeldLock implements Guard, AutoCloseable {
    *
    * <p>The call does not wait, unless the wall clock has jumped past the end of the lease. The host
    * may then have been suspended, so the call waits for one renewal, ignoring interrupts. Without
-   * an answer in ten seconds the lock is lost.
+   * an answer in ten seconds, or if the store is closed, the lock is lost.
    */
   public boolean isHeld() {
     return Blocking.despiteInterrupts(
@@ -123,7 +123,9 @@ public final class HeldLock implements Guard, AutoCloseable {
       if (inDoubtSince == null) {
         inDoubtSince = now;
       }
-      if (validity.hasEnded() || now.minNanosSince(inDoubtSince) >= MAX_DOUBT_NANOS) {
+      if (validity.hasEnded()
+          || claim.renewer.hasStopped()
+          || now.minNanosSince(inDoubtSince) >= MAX_DOUBT_NANOS) {
         state = State.OVERDUE;
       }
     }

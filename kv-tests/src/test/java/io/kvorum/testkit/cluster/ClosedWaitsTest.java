@@ -3,6 +3,7 @@ package io.kvorum.testkit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
@@ -16,6 +17,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
@@ -25,6 +27,8 @@ import io.kvorum.records.WorkQueue;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.simulation.Simulated;
+import io.kvorum.testkit.simulation.TestWorld;
+import io.kvorum.testkit.simulation.kernel.SimProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,6 +113,22 @@ class ClosedWaitsTest {
       wrong.values().removeIf(String::isEmpty);
       assertThat(wrong).isEmpty();
     }
+    leases.forEach(Lease::close);
+  }
+
+  @Test
+  void aLockInDoubtIsLostWithTheClose() throws InterruptedException {
+    assumeTrue(TestWorld.isSimulated(), "it steps the wall clock");
+    HeldLock lock;
+    try (KvNode node = KvNode.open(dir)) {
+      lock = lease(node.kv()).lock("lock", HOUR);
+    }
+    SimProcess.current().shiftWallClock(2 * HOUR.toMillis());
+    CompletableFuture<String> end = begin(lock::isHeld);
+    Thread.sleep(AT_ONCE.toMillis());
+
+    assertThat(end).isCompletedWithValue("");
+    assertThat(lock.isHeld()).isFalse();
     leases.forEach(Lease::close);
   }
 

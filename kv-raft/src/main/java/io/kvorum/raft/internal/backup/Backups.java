@@ -13,6 +13,7 @@ import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
+import io.kvorum.raft.internal.backup.storage.BucketWaits;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
@@ -66,7 +67,9 @@ public final class Backups implements Archivable, AutoCloseable {
     source.checkAlone();
     Instant begin = scheduler.now();
     boolean isCurrent = source.isReady();
-    Backup backup = write(source.open(), folder, source.closing(), scheduler);
+    Cancellation closing = source.closing();
+    Backup backup =
+        BucketWaits.until(closing, () -> write(source.open(), folder, closing, scheduler));
     restores(isCurrent ? begin : backup.time());
     return backup;
   }

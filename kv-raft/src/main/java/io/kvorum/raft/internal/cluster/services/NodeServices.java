@@ -14,6 +14,7 @@ import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.storage.BucketWaits;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.remote.ClientContext;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
@@ -247,7 +248,9 @@ public final class NodeServices implements NodeExtension {
   public Instant backup(Path folder) {
     Preconditions.notNull(folder, "folder");
     first.state().lifecycle().check();
-    return GroupsArchiver.once(context.id(), kept(folder), folder, context.scheduler());
+    return BucketWaits.until(
+        first.state().lifecycle()::isClosing,
+        () -> GroupsArchiver.once(context.id(), kept(folder), folder, context.scheduler()));
   }
 
   /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
