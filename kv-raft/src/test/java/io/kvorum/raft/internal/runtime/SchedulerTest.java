@@ -89,6 +89,26 @@ class SchedulerTest {
     assertThat(reportsOf("throwing")).isOne();
   }
 
+  /* An agent, or the task itself, may replace the handler of a thread. */
+  @Test
+  void aBackgroundTaskThatThrowsReachesNoHandlerOfUncaughtErrors() throws InterruptedException {
+    AtomicInteger uncaught = new AtomicInteger();
+    CompletableFuture<Thread> runner = new CompletableFuture<>();
+    new CallThreads("throwing", scheduler)
+        .background()
+        .execute(
+            () -> {
+              Thread thread = Thread.currentThread();
+              thread.setUncaughtExceptionHandler((any, failure) -> uncaught.incrementAndGet());
+              runner.complete(thread);
+              fail();
+            });
+    runner.join().join(Duration.ofMinutes(1).toMillis());
+
+    assertThat(uncaught).hasValue(0);
+    assertThat(reportsOf(runner.join().getName())).isOne();
+  }
+
   @Test
   void aThreadAndAPoolLogTheirFailedTasks() {
     scheduler.start("a-thread", SchedulerTest::fail);
