@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -29,7 +30,10 @@ import org.slf4j.LoggerFactory;
  */
 final class OwnUserFilter extends ServerTransportFilter implements ServerInterceptor {
 
-  private static final Attributes.Key<String> STRANGER = Attributes.Key.create("kvorum-stranger");
+  private static final Attributes.Key<AtomicReference<Status>> VERDICT =
+      Attributes.Key.create("kvorum-user");
+  private static final Status UNKNOWN =
+      refusal(Status.UNAVAILABLE, "a user that the kernel does not name");
   private static final Path PROCESS = Path.of("/proc/self");
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -42,46 +46,54 @@ final class OwnUserFilter extends ServerTransportFilter implements ServerInterce
 
   @Override
   public Attributes transportReady(Attributes connection) {
-    if (connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
-      return connection;
-    }
-    return stranger(
-            (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-            (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
-        .map(who -> connection.toBuilder().set(STRANGER, who).build())
-        .orElse(connection);
+    boolean isPlain = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null;
+    return connection.toBuilder()
+        .set(VERDICT, new AtomicReference<>(isPlain ? UNKNOWN : Status.OK))
+        .build();
   }
 
+  /* A lookup can fail for a moment, so only the user of a connection is remembered. */
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    String stranger = call.getAttributes().get(STRANGER);
-    if (stranger == null) {
+    Attributes connection = call.getAttributes();
+    Status verdict =
+        connection
+            .get(VERDICT)
+            .updateAndGet(last -> last.getCode() == UNKNOWN.getCode() ? judge(connection) : last);
+    if (verdict.isOk()) {
       return next.startCall(call, headers);
     }
-    String why =
-        "without TLS this node admits only its own user and root, not "
-            + stranger
-            + "; connect as the node's user, or give the node tls(...) or insecureTransport()";
-    warnings.say("a call was refused: " + why);
-    call.close(Status.PERMISSION_DENIED.withDescription(why), new Metadata());
+    warnings.say("a call was refused: " + verdict.getDescription());
+    call.close(verdict, new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
-  /** Describes the user of the calling socket; empty if it is admitted. */
-  static Optional<String> stranger(InetSocketAddress caller, InetSocketAddress node) {
+  private static Status judge(Attributes connection) {
+    var caller = (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    var node = (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
     try {
       Optional<String> user = user("tcp6", entry(caller, 16) + " " + entry(node, 16));
       if (user.isEmpty() && caller.getAddress().getAddress().length == 4) {
         user = user("tcp", entry(caller, 4) + " " + entry(node, 4));
       }
       String own = Integer.toUnsignedString((Integer) Files.getAttribute(PROCESS, "unix:uid"));
-      return user.isEmpty()
-          ? Optional.of("a user that the kernel does not name")
-          : user.filter(id -> !id.equals(own) && !id.equals("0")).map(id -> "user " + id);
+      return user.map(
+              id ->
+                  id.equals(own) || id.equals("0")
+                      ? Status.OK
+                      : refusal(Status.PERMISSION_DENIED, "user " + id))
+          .orElse(UNKNOWN);
     } catch (IOException | UncheckedIOException e) {
-      return Optional.of("a user that cannot be looked up (" + e + ")");
+      return refusal(UNKNOWN, "a user that cannot be looked up (" + e + ")");
     }
+  }
+
+  private static Status refusal(Status kind, String stranger) {
+    return kind.withDescription(
+        "without TLS this node admits only its own user and root, not "
+            + stranger
+            + "; connect as the node's user, or give the node tls(...) or insecureTransport()");
   }
 
   /* A socket that its process has closed has no inode, and may be listed as root's. */
