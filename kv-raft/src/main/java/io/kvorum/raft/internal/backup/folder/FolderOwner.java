@@ -98,11 +98,10 @@ public final class FolderOwner {
    */
   public static void checkHistory(RestorePlan plan, Lineage lineage, Commit state)
       throws IOException {
-    Point newest = plan.histories().owner().orElse(null);
+    Point newest = ownerOfSameOrigin(plan, lineage, state).orElse(null);
     if (newest == null) {
       return;
     }
-    checkOrigin(plan, newest, lineage, state);
     HistoryName owner = newest.history();
     HistoryName writer = HistoryName.of(lineage);
     if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
@@ -132,12 +131,8 @@ public final class FolderOwner {
    */
   public static void checkNotOutdated(RestorePlan plan, Lineage lineage, Commit state)
       throws IOException {
-    Point newest = plan.histories().owner().orElse(null);
-    if (newest == null) {
-      return;
-    }
-    checkOrigin(plan, newest, lineage, state);
-    HistoryName owner = newest.history();
+    HistoryName owner =
+        ownerOfSameOrigin(plan, lineage, state).map(Point::history).orElse(HistoryName.NONE);
     HistoryName writer = HistoryName.of(lineage);
     if (!owner.isNone()
         && !owner.equals(writer)
@@ -150,19 +145,23 @@ public final class FolderOwner {
     }
   }
 
-  private static void checkOrigin(RestorePlan plan, Point owner, Lineage lineage, Commit state)
+  /* Empty if the folder has no owner. Throws if the owner does not share the writer's root. */
+  private static Optional<Point> ownerOfSameOrigin(RestorePlan plan, Lineage lineage, Commit state)
       throws IOException {
-    HistoryName history = owner.history();
-    if ((history.isNone() || !history.root().equals(HistoryName.of(lineage).root()))
+    Optional<Point> owner = plan.histories().owner();
+    HistoryName history = owner.map(Point::history).orElse(HistoryName.NONE);
+    if (owner.isPresent()
+        && (history.isNone() || !history.root().equals(HistoryName.of(lineage).root()))
         && !comesFromUnnamed(plan, lineage, state, history.isNone())) {
       throw new InvalidArgumentException(
           plan.folder()
               + " holds the backups of another group, up to "
-              + CommitTimes.time(owner.commit().timestamp())
+              + CommitTimes.time(owner.get().commit().timestamp())
               + ". If this group has lost its data, stop it and run kv restore into an empty"
               + " directory. Otherwise choose another folder for its backups: kv backups assign"
               + " moves a folder only between a cluster and its restored copies");
     }
+    return owner;
   }
 
   private static String takenOver(HistoryName owner) {
