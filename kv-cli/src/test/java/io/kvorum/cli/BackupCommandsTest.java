@@ -112,6 +112,26 @@ class BackupCommandsTest {
   }
 
   @Test
+  void aBackupOfOneGroupNamesTheGroupsThatItLacks() {
+    try (LocalCluster cluster = LocalCluster.start(folder.resolve("data"), 1)) {
+      KvNode node = cluster.awaitLeader();
+      String at = "--at=" + cluster.address("n1");
+      String first = folder.resolve("first").toString();
+      assertThat(Run.of("backup", at, first).err()).doesNotContain("groups");
+
+      String unused = node.groups().add("a", cluster.group()).awaitLeader(Duration.ofSeconds(30));
+      Run backup = Run.of("backup", at, first);
+      assertThat(backup.code()).isZero();
+      assertThat(backup.err()).contains("the groups [a]", "--sharded");
+      assertThat(Run.of("backup", at, "--group=a", folder.resolve("a").toString()).err())
+          .doesNotContain("groups");
+      Path all = folder.resolve("all");
+      assertThat(Run.of("backup", at, "--sharded", all.toString()).code()).isZero();
+      assertThat(all.resolve("groups/a")).isNotEmptyDirectory();
+    }
+  }
+
+  @Test
   void badOptionsBeginNothing() {
     String dir = folder.resolve("none").toString();
     for (List<String> line :

@@ -204,8 +204,8 @@ class QueuesCommandTest {
     }
     assertThat(run(READER, 0, "jobs q --failing --json")).hasLineCount(3);
     assertThat(Run.of(words(READER, "jobs q --failing --limit 2")).err()).contains("more failing");
-    assertThat(run(MEMBER, 1, "retry q a reminder")).contains("failing job reminder");
-    assertThat(run(MEMBER, 1, "discard q a")).contains("no dead letter a");
+    assertThat(run(MEMBER, 1, "retry q a reminder")).contains("job reminder", "has not failed");
+    assertThat(run(MEMBER, 1, "discard q a")).contains("job a", "delayed, not dead", "cancel");
     assertThat(run(READER, 1, "retry q --failing")).contains("access rule");
 
     assertThat(run(MEMBER, 0, "retry q a")).contains("retried 1 job");
@@ -224,7 +224,7 @@ class QueuesCommandTest {
     bury(List.of("a"));
     Table.builder("t", Mail.class, "to", String.class).open(node.kv());
     assertThat(run(MEMBER, 2, "show t")).contains("use kv tables");
-    assertThat(run(MEMBER, 1, "discard q a b")).contains("no dead letter b");
+    assertThat(run(MEMBER, 1, "discard q a b")).contains("no job b");
     assertThat(run(MEMBER, 1, "show q b")).contains("no job b");
     for (String bad :
         List.of(

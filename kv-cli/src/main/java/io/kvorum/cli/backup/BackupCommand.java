@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.tools.Wording;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
-    description = "Backs up a running cluster to a local folder or a bucket.",
+    description = "Backs up the first group of a running cluster, another one, or all groups.",
     footer = {
       "",
       "Backups are incremental. kv check verifies a backup, and kv restore creates a new"
@@ -47,7 +48,7 @@ public final class BackupCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
 
-  @Parameters(paramLabel = "FOLDER", description = "the folder of backups, one for each group")
+  @Parameters(paramLabel = "FOLDER", description = "a local folder or a bucket, one for each group")
   private String typedFolder = "";
 
   @Mixin private BucketOptions bucket = new BucketOptions();
@@ -80,6 +81,10 @@ public final class BackupCommand implements Callable<Integer> {
       }
       Backup backup = member.backup(folder);
       terminal.print(line(backup, json));
+      Set<String> others = member.hostedGroups();
+      if (group.name() == null && !others.isEmpty()) {
+        terminal.say("the backup lacks the groups " + others + "; --sharded backs up all groups");
+      }
       List<byte[]> lost = backup.lostKeys();
       if (!lost.isEmpty()) {
         terminal.say("the backup " + Wording.lacking(lost));

@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -85,6 +86,11 @@ public final class RunningMember implements KeySpace {
   /** The status of the member. */
   public Map<String, String> status() {
     return cluster.replicaStatus();
+  }
+
+  /** The additional groups of the member. */
+  public Set<String> hostedGroups() {
+    return cluster.hostedGroups();
   }
 
   /** Adds a backup of the member to a folder. */

@@ -14,10 +14,12 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.JobState;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.tools.Jobs;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -86,14 +88,21 @@ abstract class ResolveCommand implements Callable<Integer> {
   }
 
   private Chosen choose(Description queue, Jobs jobs, String id) {
-    String kinds = takesFailing() ? "dead letter or failing job " : "dead letter ";
-    return jobs.find(id)
-        .filter(job -> job.state() == JobState.DEAD || (takesFailing() && job.attempts() > 0))
-        .map(job -> new Chosen(id, job.state() == JobState.DEAD))
-        .orElseThrow(
-            () ->
-                new KvException(
-                    queue + " has no " + kinds + Shown.text(id) + "; nothing was changed"));
+    String name = "job " + Shown.text(id);
+    JobEntry job = jobs.find(id).orElseThrow(() -> refusal(queue + " has no " + name));
+    boolean isDead = job.state() == JobState.DEAD;
+    if (!isDead && !takesFailing()) {
+      String state = job.state().name().toLowerCase(Locale.ROOT);
+      throw refusal(
+          name + " is " + state + ", not dead; kv console or WorkQueue.cancel can cancel it");
+    } else if (!isDead && job.attempts() == 0) {
+      throw refusal(name + " has not failed");
+    }
+    return new Chosen(id, isDead);
+  }
+
+  private static KvException refusal(String why) {
+    return new KvException(why + "; nothing was changed");
   }
 
   private int run(RunningMember cluster, Description queue, Jobs jobs) {
