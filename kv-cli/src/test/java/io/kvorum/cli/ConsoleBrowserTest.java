@@ -201,7 +201,9 @@ final class ConsoleBrowserTest {
             .sees("#locks", MARKUP, "holds", "waits")
             .screenshot("full-cluster");
       }
-      page.press("n2").sees("#node", "ready", "Last commit", "(first)").screenshot("full-node");
+      page.press("n2")
+          .sees("#node", "ready", "Last commit", "Oldest snapshot", "(first)")
+          .screenshot("full-node");
 
       String killed = cluster.awaitLeader();
       cluster.kill(killed);

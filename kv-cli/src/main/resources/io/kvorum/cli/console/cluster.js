@@ -77,6 +77,7 @@ export function node({ id }) {
         ["Next level waits for", waitsFor !== "nothing" && waitsFor],
         ["Failure", said.failure !== "none" && said.failure],
         ["Last commit", time(said.last_commit)],
+        ["Oldest snapshot", said.oldest_snapshot],
         ["Clock", time(said.clock)],
       ]),
       table(
