@@ -55,21 +55,21 @@ final class Mutations {
             i -> i < written ? mutations.get(i).key() : readKeys.get(i - written));
     for (Mutation mutation : mutations) {
       ahead.next();
-      if (hasChanged(batch, mutation.key(), startTs, startTs)) { // an overwritten value may expire
+      if (hasChanged(
+          batch.newest(mutation.key()), startTs, startTs)) { // an overwritten value may expire
         return counted(ConflictKind.WRITE, mutation.key(), conflicts);
       }
     }
     for (byte[] key : readKeys) {
       ahead.next();
-      if (hasChanged(batch, key, startTs, until)) {
+      if (hasChanged(batch.newestTimes(key), startTs, until)) {
         return counted(ConflictKind.READ, key, conflicts);
       }
     }
     return null;
   }
 
-  private static boolean hasChanged(PendingBatch batch, byte[] key, long startTs, long until) {
-    byte[] newest = batch.newest(key);
+  private static boolean hasChanged(byte @Nullable [] newest, long startTs, long until) {
     return newest != null && VersionBytes.isChangeWithin(newest, startTs, until);
   }
 

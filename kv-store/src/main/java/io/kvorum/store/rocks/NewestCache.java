@@ -96,21 +96,26 @@ final class NewestCache {
     table = new long[0];
   }
 
-  private byte @Nullable [] copy(HashedKey key) {
+  private byte @Nullable [] copy(HashedKey key, int mostBytes) {
     int slot = find(key);
     if (slot < 0) {
       return null;
     }
     int at = offset(position(slot));
     int start = at + HEADER + key.bytes().length;
-    return Arrays.copyOfRange(ring, start, start + shortAt(at + Short.BYTES));
+    return Arrays.copyOfRange(ring, start, start + Math.min(mostBytes, shortAt(at + Short.BYTES)));
   }
 
   /** A copy of the key's record; null if it is not held, or the cache is just being changed. */
   byte @Nullable [] get(HashedKey key) {
+    return get(key, MAX_ENTRY);
+  }
+
+  /** As {@link #get}, but only so many leading bytes. */
+  byte @Nullable [] get(HashedKey key, int mostBytes) {
     long stamp = changes.tryOptimisticRead();
     try {
-      byte[] version = copy(key);
+      byte[] version = copy(key, mostBytes);
       return changes.validate(stamp) ? version : null;
     } catch (IndexOutOfBoundsException e) {
       if (changes.validate(stamp)) {

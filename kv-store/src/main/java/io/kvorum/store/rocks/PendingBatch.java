@@ -141,6 +141,15 @@ final class PendingBatch {
     return read(key).newest();
   }
 
+  /** As {@link #newest}, but perhaps only its times. A cached key does not join the batch. */
+  byte @Nullable [] newestTimes(byte[] key) {
+    HashedKey hashed = new HashedKey(key);
+    boolean isAsStored =
+        standing.isEmpty() && prefixDeletes.isEmpty() && !touched.containsKey(hashed);
+    byte[] cached = isAsStored ? cache.get(hashed, VersionBytes.TIMES_BYTES) : null;
+    return cached == null ? newest(key) : cached.length == 0 ? null : cached;
+  }
+
   /** The version that decides a read at {@code ts}; null when there is none. */
   byte @Nullable [] versionAt(byte[] key, long ts) {
     return read(key).at(ts);
