@@ -7,6 +7,9 @@ import com.fasterxml.jackson.core.io.SerializedString;
 import java.io.IOException;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -60,6 +63,11 @@ public final class FieldValues extends AbstractMap<String, Object> {
   @Override
   public int size() {
     return values.length;
+  }
+
+  @Override
+  public Collection<Object> values() {
+    return Collections.unmodifiableList(Arrays.asList(values));
   }
 
   @Override

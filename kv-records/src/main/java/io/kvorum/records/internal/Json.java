@@ -130,7 +130,7 @@ public final class Json {
 
   /** Writes a tree on one line. It may also hold {@code Long} and {@code Integer} values. */
   public static String text(@Nullable Object tree) {
-    StringWriter text = new StringWriter(256);
+    StringWriter text = new StringWriter(0); // the generator buffers, and mostly writes once
     try (JsonGenerator out = FACTORY.createGenerator(text)) {
       write(out, tree);
     } catch (IOException e) {

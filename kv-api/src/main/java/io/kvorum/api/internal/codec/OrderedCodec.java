@@ -175,8 +175,9 @@ public record OrderedCodec<T>(
         "cannot encode the text as UTF-8: it contains an incomplete surrogate pair");
   }
 
+  @SuppressWarnings("ByteBufferBackingArray") // decode wraps the whole array
   private static String fromUtf8(ByteBuffer in) {
-    byte[] bytes = rest(in);
+    byte[] bytes = in.array();
     String text = new String(bytes, StandardCharsets.UTF_8);
     if (text.indexOf(0xFFFD) < 0 || Arrays.equals(text.getBytes(StandardCharsets.UTF_8), bytes)) {
       return text;
