@@ -17,6 +17,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ReadOnlyKv;
+import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.Arguments;
 import io.kvorum.records.internal.JarVersions;
@@ -217,17 +218,23 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * Returns the row with this key; null if there is none. A client needs one request, or two if
-   * there is no such row.
+   * Returns the row with this key; null if there is none. A client needs one request. An absent row
+   * takes a second one, unless the table has lately missed another row.
    */
   public @Nullable R get(K key) {
-    return read(
-        null,
-        () ->
-            transaction == null
-                ? rows().get(key)
-                : reading(transaction, Collections.singleton(key)).get(key),
-        Objects::nonNull);
+    if (transaction != null) {
+      return read(
+          null, () -> reading(transaction, Collections.singleton(key)).get(key), Objects::nonNull);
+    } else if (view != null) {
+      return get(key, view);
+    }
+    Opened<K, R> table = opened();
+    R row =
+        table.store.schema.expectsMiss()
+            ? new ReadCheck(table.store).withSchema(table.typed(), table.keys.encode(key))
+            : get(key, DefaultRead.OPTIONS);
+    table.store.schema.noteRead(row == null);
+    return row;
   }
 
   /** Returns the row that a read with these options sees. No transaction checks this read. */

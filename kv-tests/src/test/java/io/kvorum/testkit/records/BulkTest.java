@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +15,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.PageLimit;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.simulation.Simulated;
 import java.util.AbstractCollection;
@@ -275,6 +277,29 @@ class BulkTest {
                                 assertThat(in.expiryOf(id)).isEmpty();
                               })))
           .isEqualTo(1);
+    }
+  }
+
+  @Test
+  void whileRowsAreMissedAMissTakesOneRequest() {
+    try (Instances instances = new Instances(Instances.Setup.CLIENTS)) {
+      Table<Integer, User> table = open(instances.kv(0));
+      table.insert(user(1, "a"));
+      AtomicInteger gets = Instances.countCalls("RemoteReads.get");
+      AtomicInteger getAlls = Instances.countCalls("RemoteReads.getAll");
+
+      assertThat(table.get(2)).isNull();
+      assertThat(gets.getAndSet(0) + getAlls.getAndSet(0)).isEqualTo(2);
+      assertThat(table.get(2)).isNull();
+      for (int i = 0; i < 10; i++) {
+        assertThat(table.get(1)).isEqualTo(user(1, "a"));
+      }
+      assertThat(getAlls).hasValue(9);
+      assertThat(gets).as("without the schema, once misses have ended").hasValue(2);
+
+      assertThat(table.get(2)).isNull();
+      instances.kv(1).deletePrefix("t/".getBytes(UTF_8));
+      assertThatThrownBy(() -> table.get(1)).isInstanceOf(SchemaException.class);
     }
   }
 

@@ -54,6 +54,18 @@ public record ReadCheck(RowStore table) {
     }
   }
 
+  /** Reads a row and the schema at once, so that a miss costs no second round trip. */
+  public <R> @Nullable R withSchema(TypedRows<R> rows, byte[] primaryKey) {
+    List<@Nullable KeyValue> found =
+        readerOf(null, null).entries(List.of(table.rowKey(primaryKey), table.schemaKey));
+    KeyValue row = found.get(0);
+    if (row == null) {
+      table.schema.checkEntry(found.get(1));
+      return null;
+    }
+    return byKey(null, null, () -> rows.decode(primaryKey, row.value()), any -> true);
+  }
+
   private RangeReader readerOf(@Nullable Transaction tx, @Nullable ReadOptions options) {
     return options == null && tx != null
         ? new RangeReader.OfTransaction(tx, false)

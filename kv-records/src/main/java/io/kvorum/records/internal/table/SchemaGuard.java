@@ -36,6 +36,11 @@ public final class SchemaGuard {
   private volatile Schema lastSeen;
 
   /**
+   * A bit for each of the last eight reads of a row that missed it. Only a hint, so it may race.
+   */
+  private byte misses;
+
+  /**
    * @param declares whether the writer's record has the field at a path
    */
   SchemaGuard(ReplicatedKv kv, Schema schema, Predicate<List<String>> declares) {
@@ -58,6 +63,17 @@ public final class SchemaGuard {
     return lastSeen;
   }
 
+  /** Whether a read of a row should fetch the schema too, which it needs if it misses. */
+  public boolean expectsMiss() {
+    return misses != 0;
+  }
+
+  public void noteRead(boolean isMiss) {
+    if (isMiss || misses != 0) { // a table without misses shares no written field between threads
+      misses = (byte) (misses << 1 | (isMiss ? 1 : 0));
+    }
+  }
+
   /** The schema that a transaction sees. The caller must not change it. */
   Schema read(Transaction tx) {
     return parse(tx.get(schemaKey));
@@ -78,8 +94,11 @@ public final class SchemaGuard {
    * closed table, and may see a moment before the table existed.
    */
   Schema checkRead(RangeReader reader) {
+    return checkEntry(reader.entries(List.of(schemaKey)).get(0));
+  }
+
+  Schema checkEntry(@Nullable KeyValue entry) {
     Schema seen = lastSeen;
-    KeyValue entry = reader.entries(List.of(schemaKey)).get(0);
     byte[] stored = entry == null ? null : entry.value();
     if (seen.wasReadFrom(stored)) {
       return seen.checkHasAllRows();
