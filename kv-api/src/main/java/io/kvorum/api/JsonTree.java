@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonTree {
 
+  /** The value of a member that {@link #join} leaves out. */
+  static final String LEFT_OUT = "";
+
   private static final Pattern TOKEN =
       Pattern.compile("\\s*+([\\[\\]{}:,]|\"(?:[^\"\\\\]++|\\\\.)*+\"|[\\w.+-]++)\\s*+");
   private static final int MAX_DEPTH = 256;
@@ -58,6 +61,7 @@ final class JsonTree {
   private static String textOf(Object tree) {
     if (tree instanceof Map<?, ?> members) {
       return members.entrySet().stream()
+          .filter(member -> !member.getValue().equals(LEFT_OUT))
           .map(member -> member.getKey() + ":" + textOf(member.getValue()))
           .collect(Collectors.joining(",", "{", "}"));
     } else if (tree instanceof List<?> elements) {

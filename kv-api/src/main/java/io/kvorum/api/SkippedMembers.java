@@ -1,79 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import static java.util.stream.IntStream.range;
+import static io.kvorum.api.JsonTree.LEFT_OUT;
+import static java.util.stream.Collectors.groupingBy;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiPredicate;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /*
  * Implementation notes. A codec is opaque, so it is asked. A member is skipped if the codec does not
  * write it back, and reads the same value without it. The second test tells a member of a newer
- * version from an old name or format that the codec still reads.
+ * version from an old name or format that the codec still reads. A null may read like no member at
+ * all, so the codec is asked with a value in its place that fits no field.
+ *
+ * A codec may reorder a list, so the counterpart of a stored element is a guess. An element is only
+ * ever carried over whole. A wrong guess therefore changes the value, which the last check refuses.
  */
 
 /** Carries the members of a stored JSON value that its codec skips over into an edited value. */
 final class SkippedMembers {
 
+  private static final String NULL = "null";
+  private static final String MISFIT = "[[{}]]";
+
   /**
-   * The names that the codec writes at one place. The elements of a list share the list's, unless
-   * the codec has evidently kept their order: each of them may have another type.
+   * A member that the codec does not write back.
+   *
+   * @param probe takes the place of the value when the codec is asked
+   * @param type stands for the type of the member's object
+   * @param renamed the value that the codec writes instead, if the name is an alias
    */
-  private record Shape(Map<Object, Shape> members) {
-    static Shape of(Object tree) {
-      return new Shape(new HashMap<>()).add(tree);
-    }
-
-    private Shape add(Object tree) {
-      if (tree instanceof Map<?, ?> object) {
-        object.forEach(
-            (name, value) ->
-                members.computeIfAbsent(name, first -> new Shape(new HashMap<>())).add(value));
-      } else if (tree instanceof List<?> elements) {
-        elements.forEach(this::add);
-      }
-      return this;
-    }
-
-    /**
-     * A copy of a tree without some of the members that this shape lacks.
-     *
-     * @param known the tree as the codec writes it; null if that is uncertain
-     */
-    Object strip(Object tree, @Nullable Object known, Predicate<Object> isDropped) {
-      if (tree instanceof List<?> elements) {
-        if (known instanceof List<?> own
-            && own.size() == elements.size()
-            && range(0, own.size()).allMatch(at -> isPartOf(own.get(at), elements.get(at)))) {
-          return range(0, own.size())
-              .mapToObj(at -> of(own.get(at)).strip(elements.get(at), own.get(at), isDropped))
-              .toList();
-        }
-        return elements.stream().map(element -> strip(element, null, isDropped)).toList();
-      } else if (tree instanceof Map<?, ?> object) {
-        Map<Object, Object> rest = new LinkedHashMap<>();
-        object.forEach(
-            (name, value) -> {
-              Shape inner = members.get(name);
-              if (inner != null) {
-                rest.put(name, inner.strip(value, member(known, name), isDropped));
-              } else if (value.equals("null") || !isDropped.test(name)) {
-                rest.put(name, value);
-              }
-            });
-        return rest;
-      }
-      return tree;
+  private record Suspect(
+      Map.Entry<Object, Object> member, Object value, String probe, int type, Object renamed) {
+    List<?> question() {
+      return List.of(member.getKey(), probe, type);
     }
   }
 
@@ -100,17 +68,22 @@ final class SkippedMembers {
     Object before = Arrays.equals(normalized, stored) ? null : JsonTree.split(stored);
     Object known = before == null ? null : JsonTree.split(normalized);
     Object after = known == null ? null : JsonTree.split(edited);
-    if (before == null || known == null || after == null) {
+    Object read = after == null ? null : JsonTree.split(stored);
+    if (before == null || known == null || after == null || read == null) {
       return edited;
     }
-    Shape shape = Shape.of(known);
-    Set<Object> names = new HashSet<>();
-    Object read = shape.strip(before, known, name -> names.add(name) || names.contains(name));
-    if (!names.isEmpty() && !readsAs(read, stored)) {
-      names.removeIf(name -> !readsAs(shape.strip(before, known, name::equals), stored));
-      read = shape.strip(before, known, names::contains);
+    List<Suspect> suspects = new ArrayList<>();
+    findSuspects(read, known, suspects);
+    while (!suspects.isEmpty() && !leaveOut(suspects, read, stored)) {
+      List<Suspect> belowAliases = new ArrayList<>();
+      for (var alike : suspects.stream().collect(groupingBy(Suspect::question)).values()) {
+        if (!leaveOut(alike, read, stored)) {
+          alike.forEach(alias -> findSuspects(alias.value, alias.renamed, belowAliases));
+        }
+      }
+      suspects = belowAliases;
     }
-    if (names.isEmpty()) {
+    if (read.equals(before)) {
       return edited;
     }
     Object merged = merge(before, read, known, after);
@@ -118,6 +91,46 @@ final class SkippedMembers {
       throw lost("they would change the new value");
     }
     return JsonTree.join(merged);
+  }
+
+  /**
+   * @param known the tree as the codec writes it; {@link #NULL} if that is uncertain
+   */
+  private static void findSuspects(Object tree, Object known, List<Suspect> found) {
+    if (tree instanceof List<?> elements) {
+      List<Object> written = counterparts(elements, known);
+      for (int i = 0; i < elements.size(); i++) {
+        findSuspects(elements.get(i), written.get(i), found);
+      }
+    } else if (tree instanceof Map<?, ?> object) {
+      Map<Object, Object> written = members(known);
+      List<Object> added =
+          written.entrySet().stream()
+              .filter(one -> !object.containsKey(one.getKey()))
+              .map(Map.Entry::getValue)
+              .filter(value -> !(value instanceof String))
+              .toList();
+      int type = written.keySet().hashCode();
+      for (Map.Entry<Object, Object> member : members(object).entrySet()) {
+        Object value = member.getValue();
+        Object own = written.get(member.getKey());
+        if (own != null) {
+          findSuspects(value, own, found);
+        } else {
+          String probe = value.equals(NULL) || known.equals(NULL) ? MISFIT : LEFT_OUT;
+          found.add(
+              new Suspect(member, value, probe, type, added.size() == 1 ? added.get(0) : NULL));
+        }
+      }
+    }
+  }
+
+  /** Leaves these members out of their tree if the codec skips them all. */
+  private boolean leaveOut(List<Suspect> suspects, Object tree, byte[] stored) {
+    suspects.forEach(one -> one.member.setValue(one.probe));
+    boolean areSkipped = readsAs(tree, stored);
+    suspects.forEach(one -> one.member.setValue(areSkipped ? LEFT_OUT : one.value));
+    return areSkipped;
   }
 
   private boolean readsAs(Object tree, byte[] encoded) {
@@ -130,23 +143,27 @@ final class SkippedMembers {
 
   /**
    * @param read the stored tree without its skipped members
-   * @param known the stored tree as the codec writes it; null within a list, whose order may differ
+   * @param known the stored tree as the codec writes it
    */
-  private Object merge(Object stored, Object read, @Nullable Object known, Object edited) {
+  private Object merge(Object stored, Object read, Object known, Object edited) {
     if (stored.equals(read)) {
       return edited;
+    } else if (edited.equals(known)) {
+      return stored;
     } else if (stored instanceof List<?> all && edited instanceof List<?> now) {
-      return edited.equals(known) ? stored : mergeElements(all, (List<?>) read, now);
+      return mergeElements(all, (List<?>) read, counterparts(all, known), now);
     } else if (stored instanceof Map<?, ?> all && edited instanceof Map<?, ?> now) {
       Map<Object, Object> merged = new LinkedHashMap<>(now);
       all.forEach(
           (name, value) -> {
-            Object part = ((Map<?, ?>) read).get(name);
-            Object written = member(known, name);
-            if (part == null) {
+            Object part = members(read).getOrDefault(name, LEFT_OUT);
+            Object written = members(known).get(name);
+            if (part.equals(LEFT_OUT)) {
               merged.putIfAbsent(name, value);
-            } else {
+            } else if (written != null) {
               merged.computeIfPresent(name, (same, own) -> merge(value, part, written, own));
+            } else if (!part.equals(value)) {
+              throw lost("they lie within a member that the codec does not write under its name");
             }
           });
       return merged;
@@ -154,47 +171,70 @@ final class SkippedMembers {
     return edited; // the skipped members go with the part that the edit has removed
   }
 
-  /* An element has no identity but its content, to which the codec may have added members. */
-  private List<Object> mergeElements(List<?> stored, List<?> read, List<?> edited) {
-    List<Object> merged = new ArrayList<>(edited);
-    List<Integer> gone = indexes(stored);
-    List<Integer> come = indexes(edited);
-    for (BiPredicate<Object, Object> isSame :
-        List.<BiPredicate<Object, Object>>of(Object::equals, SkippedMembers::isPartOf)) {
-      come.removeIf(
-          to -> {
-            for (var candidates = gone.iterator(); candidates.hasNext(); ) {
-              int from = candidates.next();
-              if (isSame.test(read.get(from), edited.get(to))) {
-                merged.set(to, merge(stored.get(from), read.get(from), null, edited.get(to)));
-                candidates.remove();
-                return true;
-              }
-            }
-            return false;
-          });
+  /* An element has no identity but what the codec writes for it. */
+  private List<Object> mergeElements(List<?> stored, List<?> read, List<?> known, List<?> edited) {
+    Map<Object, List<Object>> twins = new HashMap<>();
+    for (int i = 0; i < stored.size(); i++) {
+      twins.computeIfAbsent(known.get(i), first -> new ArrayList<>()).add(stored.get(i));
     }
-    if (!come.isEmpty() && gone.stream().anyMatch(at -> !stored.get(at).equals(read.get(at)))) {
-      throw lost("the edit changes a list element that has them");
+    Map<Object, Integer> taken = new HashMap<>();
+    List<Object> merged = new ArrayList<>();
+    boolean hasNew = false;
+    for (Object element : edited) {
+      List<Object> same = twins.getOrDefault(element, List.of());
+      int count = taken.merge(element, 1, Integer::sum);
+      hasNew |= count > same.size();
+      merged.add(count > same.size() ? element : same.get(count - 1));
+    }
+    Set<Object> plain = new HashSet<>(read);
+    for (var group : twins.entrySet()) {
+      List<Object> same = group.getValue();
+      int kept = taken.getOrDefault(group.getKey(), 0);
+      if (kept < same.size()
+          && !plain.containsAll(same)
+          && (hasNew || (kept > 0 && Set.copyOf(same).size() > 1))) {
+        throw lost("the edit changes a list element that has them, or one that reads the same");
+      }
     }
     return merged;
   }
 
-  @SuppressWarnings("JdkObsolete") // most elements are taken from the front
-  private static List<Integer> indexes(List<?> elements) {
-    List<Integer> all = new LinkedList<>();
-    elements.forEach(element -> all.add(all.size()));
-    return all;
+  /** For each stored element the one that the codec most likely writes for it. */
+  private static List<Object> counterparts(List<?> stored, Object known) {
+    List<?> all = known instanceof List<?> some && !some.isEmpty() ? some : List.of(NULL);
+    Set<Object> unchanged = new HashSet<>(all);
+    List<Object> found = new ArrayList<>();
+    for (Object element : stored) {
+      Object inPlace = all.get(Math.min(found.size(), all.size() - 1));
+      found.add(
+          unchanged.contains(element)
+              ? element
+              : Stream.concat(
+                      Stream.of(inPlace), element instanceof Map ? all.stream() : Stream.of())
+                  .filter(other -> agree(element, other))
+                  .findFirst()
+                  .orElse(inPlace));
+    }
+    return found;
   }
 
-  private static @Nullable Object member(@Nullable Object tree, Object name) {
-    return tree instanceof Map<?, ?> members ? members.get(name) : null;
+  /** Whether two trees have members in common, and differ in none of those, apart from lists. */
+  private static boolean agree(Object one, Object other) {
+    Map<Object, Object> theirs = members(other);
+    for (Map.Entry<Object, Object> member : members(one).entrySet()) {
+      Object value = theirs.get(member.getKey());
+      if (value != null && !agree(member.getValue(), value)) {
+        return false;
+      }
+    }
+    return one instanceof List
+        || one.equals(other)
+        || !Collections.disjoint(members(one).keySet(), theirs.keySet());
   }
 
-  private static boolean isPartOf(Object part, @Nullable Object whole) {
-    return (part instanceof Map<?, ?> some && whole instanceof Map<?, ?> all)
-        ? some.entrySet().stream().allMatch(one -> isPartOf(one.getValue(), all.get(one.getKey())))
-        : part.equals(whole == null ? "null" : whole);
+  @SuppressWarnings("unchecked") // see JsonTree
+  private static Map<Object, Object> members(Object tree) {
+    return tree instanceof Map ? (Map<Object, Object>) tree : Map.of();
   }
 
   private CodecException lost(String why) {

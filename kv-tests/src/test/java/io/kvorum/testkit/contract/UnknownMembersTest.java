@@ -17,10 +17,12 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.TransactionMap;
 import io.kvorum.testkit.KvorumTest;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +35,9 @@ final class UnknownMembersTest {
 
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record User(
-      @JsonAlias("town") @Nullable String city, @Nullable User boss, @Nullable List<User> team) {}
+      @JsonAlias("town") @Nullable String city,
+      @JsonAlias("chief") @Nullable User boss,
+      @JsonAlias("staff") @Nullable List<User> team) {}
 
   private static final ObjectMapper JSON =
       new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
@@ -137,12 +141,39 @@ final class UnknownMembersTest {
           {'team':[{'city':'A','x':1},{'city':'B','x':2}]} | {'team':[{'city':'B'}]} | {'team':[{'city':'B','x':2}]}
           {'team':[{'city':'A','x':1}]} | {'team':[{'city':'B'},{'city':'A'}]} | {'team':[{'city':'B'},{'city':'A','x':1}]}
           {'team':[{'city':'A','x':1},{'city':'B'}]} | {'team':[{'city':'A'},{'city':'C'}]} | {'team':[{'city':'A','x':1},{'city':'C'}]}
+          {'city':'A','x':null} | {'city':'B'} | {'city':'B','x':null}
+          {'town':null,'boss':null,'x':null} | {'city':'B'} | {'city':'B','x':null}
+          {'chief':{'town':'A','team':null},'staff':[{'city':'C'}]} | {'city':'B'} | {'city':'B'}
+          {'team':[{'city':'A','boss':null}]} | {'team':[{'city':'B'}]} | {'team':[{'city':'B'}]}
+          {'team':[{'x':1},{'town':'A'}]} | {'team':[{'city':'A'}]} | {'team':[{'town':'A'}]}
+          {'team':[{'x':1}]} | {'team':[{'city':'B'},{}]} | {'team':[{'city':'B'},{'x':1}]}
+          {'team':[{'x':1},{'x':1}]} | {'team':[{}]} | {'team':[{'x':1}]}
+          {'team':[{'x':1},{'x':2}]} | {'team':[{},{'city':'B'},{}]} | {'team':[{'x':1},{'city':'B'},{'x':2}]}
           """)
   void eachStaysWithItsObject(String before, String edited, String after) throws Exception {
     store(before);
     User user = JSON.readValue(edited.replace('\'', '"'), User.class);
     users.compute("a", (key, old) -> user);
     assertThat(stored()).isEqualTo(after);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'chief':{'city':'A','x':1}} | {'city':'B','boss':{'city':'A'}}
+          {'chief':{'city':'A'},'staff':[{'city':'C','x':1}]} | {'boss':{},'team':[{'city':'C'}]}
+          {'team':[{'city':'A','x':1},{'city':'A','x':2}]} | {'team':[{'city':'A'}]}
+          """)
+  void anEditIsRefusedIfTheirPlaceIsUncertain(String before, String edited) throws Exception {
+    store(before);
+    User user = JSON.readValue(edited.replace('\'', '"'), User.class);
+    assertThatThrownBy(() -> users.compute("a", (key, old) -> user))
+        .isInstanceOf(CodecException.class)
+        .hasMessageContaining("rewriteAll()");
+    assertThat(stored()).isEqualTo(before);
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
@@ -154,21 +185,41 @@ final class UnknownMembersTest {
 
   record Card(int number) implements Means {}
 
-  record Bank(String holder) implements Means {}
+  record Bank(@JsonAlias("owner") String holder) implements Means {}
 
-  record Wallet(int cents, List<Means> means) {}
+  record Wallet(int cents, List<Means> means) {
+    Wallet {
+      means = means.stream().sorted(Comparator.comparing(Means::toString)).toList();
+    }
+  }
 
-  @Test
-  void aMemberIsKeptThatOnlyAnotherTypeInItsListKnows() {
-    String means = "[{'kind':'card','number':1,'holder':'Ann'},{'kind':'bank','holder':'Bo'}]";
-    store("{'cents':1,'means':" + means + "}");
+  private void editWallet(UnaryOperator<Wallet> edit) {
     Codec<Wallet> old =
         Codec.of(JSON::writeValueAsBytes, bytes -> JSON.readValue(bytes, Wallet.class));
-
     kv.map("users/", Codec.utf8(), old)
-        .compute("a", (key, wallet) -> new Wallet(2, Objects.requireNonNull(wallet).means()));
+        .compute("a", (key, wallet) -> edit.apply(Objects.requireNonNull(wallet)));
+  }
 
+  @Test
+  void aMemberIsKeptThatOnlyAnotherTypeInAReorderedListKnows() {
+    String means = "[{'kind':'card','number':1,'holder':'Ann'},{'kind':'bank','holder':'Bo'}]";
+    store("{'cents':1,'means':" + means + "}");
+
+    editWallet(wallet -> new Wallet(2, wallet.means()));
     assertThat(stored()).isEqualTo("{'cents':2,'means':" + means + "}");
+
+    editWallet(wallet -> new Wallet(3, List.of(new Card(1), new Card(0))));
+    assertThat(stored())
+        .isEqualTo(
+            "{'cents':3,'means':[{'kind':'card','number':0},"
+                + "{'kind':'card','number':1,'holder':'Ann'}]}");
+  }
+
+  @Test
+  void aNameMayBeAnAliasInOneTypeAndUnknownInAnother() {
+    store("{'cents':1,'holder':'Ann','means':[{'kind':'bank','owner':'Bo'}],'owner':'Cy'}");
+    editWallet(wallet -> new Wallet(2, List.of()));
+    assertThat(stored()).isEqualTo("{'cents':2,'means':[],'holder':'Ann','owner':'Cy'}");
   }
 
   @Test
