@@ -183,6 +183,32 @@ final class ReadsInBodyTest {
         });
   }
 
+  @Test
+  void aStreamIsRefusedOnlyOnceItsCallerReachesAnOwnWrite() {
+    stores.forEach(
+        kv -> {
+          fill(kv);
+          Table<String, Booking> stays =
+              Table.builder("stays", Booking.class, "guest", String.class)
+                  .index("by-room", "room")
+                  .open(kv);
+          stays.insertAll(
+              IntStream.range(10, 40).mapToObj(i -> new Booking("g" + i, "r" + i, 1)).toList());
+          kv.transact(
+              tx -> {
+                map(kv).in(tx).remove("1020");
+                stays.in(tx).put(new Booking("g30", "r30", 2));
+                stays.in(tx).insert(new Booking("new", "r35", 1));
+                for (KvListing<?> all : List.of(map(kv).entries(), stays.entriesBy("by-room"))) {
+                  assertThat(all.stream().limit(20).toList()).hasSize(20);
+                  assertThatThrownBy(() -> all.stream().limit(21).toList())
+                      .hasMessageContaining("in(tx)");
+                }
+                return null;
+              });
+        });
+  }
+
   record Booking(String guest, String room, int nights) {}
 
   @Test

@@ -7,6 +7,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.call.MissedWriteException;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.api.internal.range.FetchingCursor;
 import io.kvorum.api.internal.range.Ranges;
@@ -85,6 +86,11 @@ public final class EntryPages {
           break;
         }
       }
+    } catch (MissedWriteException ahead) { // the next page meets it again, if the caller gets there
+      if (entries.isEmpty()) {
+        throw ahead;
+      }
+      after = Ranges.after(range, entries.get(entries.size() - 1).key(), reverse);
     }
     rest = after;
     return entries;

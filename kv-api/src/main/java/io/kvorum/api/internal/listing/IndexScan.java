@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.ListingReads;
+import io.kvorum.api.internal.call.MissedWriteException;
 import io.kvorum.api.internal.codec.KeyFormat;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -25,7 +26,7 @@ final class IndexScan implements MatchCursor {
   private final @Nullable ListingIndex index;
   private ListingScan scan;
 
-  private final int batch;
+  private int batch;
 
   /** A stream holds about a MiB of values. The caller of a page holds all of them anyway. */
   private final boolean isStream;
@@ -53,7 +54,14 @@ final class IndexScan implements MatchCursor {
   @Override
   public @Nullable Match next() {
     while (fetched.isEmpty() && rest != null) {
-      fetch(rest);
+      try {
+        fetch(rest);
+      } catch (MissedWriteException ahead) {
+        if (!isStream || batch == 1 || scan.keys().isMerged()) {
+          throw ahead;
+        }
+        batch = 1; // the caller may stop before that write
+      }
     }
     return fetched.poll();
   }
