@@ -44,6 +44,10 @@ final class MigrationCommandsTest extends OneNodeFixture {
     assertThat(run(0, "tables list --json").out())
         .contains("\"migration\":{\"from\":\"a-old\",\"to\":\"a-new\",\"phase\":\"ready\"}");
     assertThat(output(1, "tables delete a-old 1")).contains("migratedFrom");
+    assertThat(output(0, "tables export --to postgres --all " + dir.resolve("all")))
+        .containsOnlyOnce("tables a-old and a-new hold the same rows");
+    assertThat(dir.resolve("all").toFile().list()).anyMatch(file -> file.endsWith("a-old.sql"));
+    assertThat(dir.resolve("all").toFile().list()).anyMatch(file -> file.endsWith("a-new.sql"));
   }
 
   @Test
@@ -53,6 +57,9 @@ final class MigrationCommandsTest extends OneNodeFixture {
     tables.migration.start();
     tables.migration.complete();
     assertThat(output(1, "tables get b-old 1")).contains("use the new table");
+    assertThat(run(0, "tables list").out()).contains("b-old: 0 rows", "b-new: 1 row");
+    assertThat(run(0, "tables list --json").out()).contains("\"b-old\",\"rows\":0,");
+    assertThat(output(1, "tables check b-old")).contains("use the new table");
 
     run(0, "export --prefix=b- " + dir.resolve("all.jsonl"));
     kv.deletePrefix(bytes("b-"));

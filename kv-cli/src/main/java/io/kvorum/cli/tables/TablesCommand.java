@@ -53,8 +53,11 @@ public final class TablesCommand extends ListingCommand {
     }
     List<PrefixSize> sizes = keySpace.sizes(prefixes);
     for (int i = 0; i < tables.size(); i++) {
-      Listed table =
-          new Listed(tables.get(i), backfills.get(i), sizes.get(2 * i), sizes.get(2 * i + 1));
+      PrefixSize rows =
+          tables.get(i).isReplaced()
+              ? new PrefixSize(prefixes.get(2 * i), false, 0, 0, false)
+              : sizes.get(2 * i);
+      Listed table = new Listed(tables.get(i), backfills.get(i), rows, sizes.get(2 * i + 1));
       (json ? List.of(table.json().toString()) : table.lines())
           .forEach(line -> terminal.print(Shown.sentence(line)));
     }

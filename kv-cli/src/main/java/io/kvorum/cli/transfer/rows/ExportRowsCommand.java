@@ -210,6 +210,12 @@ public final class ExportRowsCommand implements Callable<Integer> {
         Rows table = schemas.rows(found.name());
         TableOptions.checkOpen(table);
         tables.add(table);
+        if (migration != null
+            && migration.allowsUseOf(migration.to())
+            && migration.from().equals(found.name())) {
+          String both = "tables " + migration.from() + " and " + migration.to();
+          Terminal.of(spec).say(Shown.sentence(both + " hold the same rows, because " + migration));
+        }
       }
     }
     if (tables.isEmpty()) {
