@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import static io.kvorum.api.internal.text.KeyText.hex;
+
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -136,9 +137,5 @@ public sealed interface Change {
           + (excludePrefix == null ? "" : ", excludePrefix=" + hex(excludePrefix))
           + "]";
     }
-  }
-
-  private static String hex(byte[] bytes) {
-    return HexFormat.of().formatHex(bytes);
   }
 }

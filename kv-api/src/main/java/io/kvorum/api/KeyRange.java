@@ -2,8 +2,8 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.text.KeyText;
 import java.util.Arrays;
-import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,6 +135,6 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
   }
 
   private static String hex(byte @Nullable [] bytes) {
-    return bytes == null ? "unbounded" : HexFormat.of().formatHex(bytes);
+    return bytes == null ? "unbounded" : KeyText.hex(bytes);
   }
 }

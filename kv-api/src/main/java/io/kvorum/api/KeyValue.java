@@ -2,8 +2,8 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.text.KeyText;
 import java.util.Arrays;
-import java.util.HexFormat;
 
 /**
  * A key and its value. For a large value it holds the length only, and {@link
@@ -88,7 +88,7 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
   @Override
   public String toString() {
     return "KeyValue[key="
-        + HexFormat.of().formatHex(key)
+        + KeyText.hex(key)
         + ", value="
         + valueLength()
         + " bytes"

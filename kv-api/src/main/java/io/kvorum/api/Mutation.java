@@ -4,9 +4,9 @@ package io.kvorum.api;
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.text.KeyText;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Objects;
 
 /**
@@ -148,7 +148,7 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
   }
 
   private static String hex(byte[] bytes) {
-    return bytes == null ? "null" : HexFormat.of().formatHex(bytes);
+    return bytes == null ? "null" : KeyText.hex(bytes);
   }
 
   private static int length(byte[] bytes) {

@@ -4,8 +4,8 @@ package io.kvorum.fsm.wire;
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.internal.lock.LeaseReply;
+import io.kvorum.api.internal.text.KeyText;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +83,7 @@ public sealed interface Outcome {
 
     @Override
     public String toString() {
-      return "Conflict[kind=" + kind + ", key=" + HexFormat.of().formatHex(key) + "]";
+      return "Conflict[kind=" + kind + ", key=" + KeyText.hex(key) + "]";
     }
   }
 
@@ -111,7 +111,7 @@ public sealed interface Outcome {
 
     @Override
     public String toString() {
-      return "Locked[key=" + HexFormat.of().formatHex(key) + ", holder=" + holder + "]";
+      return "Locked[key=" + KeyText.hex(key) + ", holder=" + holder + "]";
     }
   }
 
@@ -134,7 +134,7 @@ public sealed interface Outcome {
 
     @Override
     public String toString() {
-      return "NotHeld[key=" + HexFormat.of().formatHex(key) + "]";
+      return "NotHeld[key=" + KeyText.hex(key) + "]";
     }
   }
 

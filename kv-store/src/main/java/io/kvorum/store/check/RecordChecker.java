@@ -4,6 +4,7 @@ package io.kvorum.store.check;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -14,7 +15,6 @@ import io.kvorum.store.rocks.StoredRecords;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
@@ -215,8 +215,7 @@ final class RecordChecker {
 
   private void problem(byte[] key, String what) {
     if (problems.size() < MAX_PROBLEMS) {
-      String shown = HexFormat.of().formatHex(key, 0, Math.min(key.length, 64));
-      problems.add("record " + shown + " " + what);
+      problems.add("record " + KeyText.of(key) + " " + what);
     }
   }
 

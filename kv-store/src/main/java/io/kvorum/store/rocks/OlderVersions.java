@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.store.codec.Link;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -10,7 +11,6 @@ import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.RecordIterator;
 import io.kvorum.store.rocks.db.RecordReader;
 import java.util.Arrays;
-import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -135,8 +135,12 @@ final class OlderVersions {
   }
 
   private RuntimeException damaged(UndoRef ref, String what) {
-    String shown = HexFormat.of().formatHex(key, 0, Math.min(key.length, 64));
     return records.damaged(
-        "cannot read an older version of key " + shown + ": undo record " + ref + " " + what);
+        "cannot read an older version of key "
+            + KeyText.of(key)
+            + ": undo record "
+            + ref
+            + " "
+            + what);
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.snapshot;
 
+import io.kvorum.api.internal.text.KeyText;
 import java.util.Arrays;
-import java.util.HexFormat;
 
 /** One state record. The arrays are not copied; equal when all bytes are. */
 public record StateRecord(byte[] key, byte[] value) implements StreamRecord {
@@ -22,6 +22,6 @@ public record StateRecord(byte[] key, byte[] value) implements StreamRecord {
   /** The key in hex and the length of the value: values stay out of logs. */
   @Override
   public String toString() {
-    return "StateRecord[" + HexFormat.of().formatHex(key) + " " + value.length + " bytes]";
+    return "StateRecord[" + KeyText.hex(key) + " " + value.length + " bytes]";
   }
 }

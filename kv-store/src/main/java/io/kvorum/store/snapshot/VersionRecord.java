@@ -2,8 +2,8 @@
 package io.kvorum.store.snapshot;
 
 import io.kvorum.api.LargeReference;
+import io.kvorum.api.internal.text.KeyText;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,7 @@ public record VersionRecord(
   @Override
   public String toString() {
     return "VersionRecord["
-        + HexFormat.of().formatHex(key)
+        + KeyText.hex(key)
         + "@"
         + commitTs
         + (tombstone ? " tombstone" : " " + content() + ", expireAt " + expireAt)

@@ -150,6 +150,11 @@ class StoreCheckTest {
             "F5",
             StoreKeys.newest(bytes("c")),
             VersionBytes.put(7, bytes("v"), 0)),
+        new Damage(
+            "the id of a session stays secret",
+            "record \"nkvorum.session/id/...\" is no version",
+            StoreKeys.newest(bytes("kvorum.session/id/secret")),
+            bytes("?")),
         new Damage("unknown space", "no known space", bytes("x"), bytes("y")),
         new Damage("empty record key", "record key", StoreKeys.state(bytes("")), bytes("y")),
         new Damage("unknown metadata", "metadata", bytes("mx"), bytes("y")),

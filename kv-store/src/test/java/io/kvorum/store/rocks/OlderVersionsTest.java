@@ -115,6 +115,20 @@ class OlderVersionsTest {
   }
 
   @Test
+  void noReportOfDamageShowsTheIdOfASession() throws RocksDBException {
+    byte[] key = "kvorum.session/id/secret".getBytes(UTF_8);
+    try (Filled filled = new Filled(dir, 0);
+        WriteBatch batch = new WriteBatch()) {
+      Link missing = Link.NONE.next(new UndoRef(5, 0, 0));
+      batch.put(
+          StoreKeys.newest(key), VersionBytes.stored(VersionBytes.put(5, KEY, 0), missing, false));
+      filled.engine.database().writeRepeatable(batch);
+      assertThatThrownBy(() -> filled.engine.liveAt(key, 3, false))
+          .hasMessageContaining("key \"kvorum.session/id/...\":");
+    }
+  }
+
+  @Test
   void aMissingUndoRecordIsDamageThatStopsTheStore() throws RocksDBException {
     try (Filled filled = new Filled(dir, 100)) {
       assertThat(filled.engine.liveAt(KEY, 50, false)).isNotNull();

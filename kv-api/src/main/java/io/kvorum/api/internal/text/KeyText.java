@@ -47,14 +47,21 @@ public final class KeyText {
     return shown + more + "\"";
   }
 
+  /** The {@linkplain #publicBytes public} bytes of a key in hex. */
+  public static String hex(byte[] key) {
+    int length = publicBytes(key);
+    return HEX.formatHex(key, 0, length) + (length < key.length ? "..." : "");
+  }
+
   /**
    * How many bytes of a key a message or a log may show. The key of an HTTP session ends with the
-   * session's id, which is as good as its user's password.
+   * session's id, which is as good as its user's password. The key of a stored record has a prefix
+   * before it.
    */
   public static int publicBytes(byte[] key) {
     Matcher session =
         SESSION.matcher(new String(key, 0, Math.min(key.length, SHOWN_BYTES), ISO_8859_1));
-    return session.lookingAt() ? session.end() : key.length;
+    return session.find() ? session.end() : key.length;
   }
 
   /**
