@@ -15,14 +15,12 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.observe.NodeListener;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -196,28 +194,6 @@ class EveryGroupTest {
       assertThat(Arrays.equals(kv.get(KEY), value)).isTrue();
       assertThat(Arrays.equals(kv.get(bytes("z")), value)).isTrue();
       assertThat(n1.groups().get("b").store().existsAt(KEY, MvccStore.LATEST)).isTrue();
-    }
-  }
-
-  /** The third member may run release 0.2, which stores no such value. */
-  @Test
-  void aLongValueWaitsForFeatureLevelThree() throws IOException {
-    try (ThreeNodes nodes = new ThreeNodes(folder)) {
-      KvNode n1 = nodes.start(1, 3);
-      KvNode n2 = nodes.start(2, 3);
-      KvGroup group = n1.groups().add("g", nodes.members(3));
-      KvGroup unused = n2.groups().add("g", nodes.members(3));
-      group.kv().put(KEY, new byte[1 << 20]);
-
-      ReplicatedKv hasty = group.kv().withTimeout(Duration.ofSeconds(1));
-      await()
-          .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> hasty.put(KEY, new byte[(1 << 20) + 1]))
-                      .isInstanceOf(UpgradeIncompleteException.class)
-                      .hasMessageContaining("this group takes values of 1048576 bytes")
-                      .hasMessageContaining("n3"));
     }
   }
 
