@@ -3,6 +3,7 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
@@ -49,7 +50,7 @@ final class InitCommandTest {
     begin(seed(2)); // the refused requests have left nothing behind
     await().atMost(PATIENCE).until(() -> status(0).contains("all seeds are empty"));
     assertThat(status(0)).contains("kv init --at " + addresses.get(0), "kv restore");
-    assertThat(folder).isEmptyDirectory();
+    assertThat(folder.resolve("n0/IDENTITY")).doesNotExist();
 
     assertFoundsOnce(2); // any seed takes the request, not only the founder
   }
@@ -97,6 +98,32 @@ final class InitCommandTest {
     assertThat(as.apply("reader").err()).contains("may not found a cluster", "allowAdmin");
     assertThat(as.apply("admin").code()).isZero();
     starts.get(0).join().kv().put(KEY, KEY);
+  }
+
+  @Test
+  void theDirectoryOfAWaitingNodeIsFilledOnlyAfterItHasStopped() {
+    Path backups = folder.resolve("backups");
+    try (KvNode old = KvNode.open(folder.resolve("old"))) {
+      old.kv().withTimeout(PATIENCE).put(KEY, KEY);
+      old.backup(backups);
+    }
+    String dir = folder.resolve("n0").toString();
+    String[] restore = {
+      "restore", backups.toString(), dir, "--id=n0", "--address=" + addresses.get(0)
+    };
+    CompletableFuture<KvNode> waiting =
+        CompletableFuture.supplyAsync(seed(0)::start, task -> new Thread(task).start());
+    await().atMost(PATIENCE).until(() -> status(0).contains("waiting for its cluster"));
+    assertThat(Run.of(restore).err()).contains("is open already");
+    assertThat(Run.of("init", dir, "--id=n0").err()).contains("is open already");
+    try (KvNode stranger = node(1).cluster("another").founding(true).start()) {
+      assertThatThrownBy(waiting::join)
+          .hasMessageContaining("does not belong to cluster"); // ends the wait
+    }
+
+    assertThat(Run.of(restore)).extracting(Run::code).isEqualTo(0);
+    begin(seed(0));
+    assertThat(starts.get(0).join().kv().get(KEY)).isEqualTo(KEY);
   }
 
   @Test

@@ -91,12 +91,12 @@ class ClusterGuideTest {
   }
 
   @Test
-  void anInstanceThatReachesNotAllSeedsWritesNothing() {
+  void anInstanceThatReachesNotAllSeedsStoresNoData() {
     assertThatThrownBy(() -> start(instance(0, "cut").startTimeout(Duration.ofMillis(1))))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("needs all seeds")
         .hasMessageContaining(addresses.get(2));
-    assertThat(folder.resolve("cut0")).doesNotExist();
+    assertThat(folder.resolve("cut0/IDENTITY")).doesNotExist();
   }
 
   @Test

@@ -70,9 +70,8 @@ class FoundingTest {
   @Test
   void seedsStartAlthoughOneHasDiedAfterTheFounding() throws IOException {
     List<CompletableFuture<KvNode>> two = List.of(begin(node(0)), begin(node(1)));
-    Path file = Files.createFile(folder.resolve("file"));
-    assertThatThrownBy(node(2).dataDir(file.resolve("kv-2"))::start)
-        .isInstanceOf(RuntimeException.class);
+    Files.writeString(Files.createDirectory(folder.resolve("kv-2")).resolve("LOCK"), "used");
+    assertThatThrownBy(node(2)::start).hasMessageContaining("IDENTITY is missing");
 
     two.forEach(seed -> assertThat(voters(seed.join())).isEqualTo(2));
     started.get(0).kv().put(KEY, KEY);
@@ -161,7 +160,7 @@ class FoundingTest {
   @Test
   void seedsBeyondLoopbackWaitForARequestAndRestartWithoutOne() {
     assertNoCluster("kv init --at 10.0.0.1:7101", remote(0), remote(1), remote(2));
-    assertThat(folder.resolve("kv-0")).doesNotExist();
+    assertThat(folder.resolve("kv-0/IDENTITY")).doesNotExist();
     ready(remote(0).founding(true), remote(1).founding(true), remote(2).founding(true))
         .get(0)
         .kv()
@@ -215,7 +214,7 @@ class FoundingTest {
   @Test
   void oneSeedSwitchesFoundingOffAndInitStillFounds() {
     assertNoCluster("founded only on request", node(0), node(1), node(2).founding(false));
-    assertThat(folder.resolve("kv-0")).doesNotExist();
+    assertThat(folder.resolve("kv-0/IDENTITY")).doesNotExist();
 
     node(1).founding(false).init();
     ready(node(0).founding(false), node(1).founding(false)).get(0).kv().put(KEY, KEY);
@@ -233,6 +232,21 @@ class FoundingTest {
     await().during(Duration.ofSeconds(6)).atMost(PATIENCE).until(started::isEmpty);
     Files.move(backups, folder.resolve("moved"));
     starts.forEach(start -> start.join().kv().put(KEY, KEY));
+  }
+
+  @Test
+  void aNodeBesideBackupsDoesNotAdviseAFounding() throws IOException {
+    Path backups = Files.createDirectories(folder.resolve("backups"));
+    Files.writeString(backups.resolve("MOMENTS"), "kvorum-moments 1\n");
+    for (KvNode.Builder node :
+        List.of(
+            node(0).seeds(addresses.get(0)).replicas(1),
+            unconnected(1).group("kv-1=" + addresses.get(1)))) {
+      node.founding(false).checkBackupsBeforeFounding(backups).startTimeout(LONGER_THAN_FOUNDING);
+      assertThatThrownBy(node::start)
+          .hasMessageContaining("holds the backups of an earlier cluster")
+          .hasMessageNotContainingAny("kv init", "no member answers");
+    }
   }
 
   @Test

@@ -46,7 +46,8 @@ public final class RestoredDirectory {
   /* A directory is first marked as in use, and gets its owner last: a start refuses a directory in
    * between. */
 
-  private static final String LOST_AND_FOUND = "lost+found"; // of a disk that is mounted here
+  /** Of a disk that is mounted here, and of a node that has waited for its cluster. */
+  private static final List<String> NO_CONTENT = List.of("lost+found", "LOCK");
 
   private static final String SCRATCH = "restoring";
 
@@ -213,14 +214,14 @@ public final class RestoredDirectory {
 
   private List<Path> content() throws IOException {
     try (Stream<Path> files = Files.list(root)) {
-      return files.filter(file -> !file.endsWith(LOST_AND_FOUND)).toList();
+      return files.filter(file -> NO_CONTENT.stream().noneMatch(file::endsWith)).toList();
     }
   }
 
   /* Deletes the written files, so that the call can be repeated. */
   private void clear(DirectoryLock lock, Throwable failure) {
     try {
-      for (Path entry : content().stream().filter(file -> !file.endsWith("LOCK")).toList()) {
+      for (Path entry : content()) {
         DurableFiles.deleteTree(entry);
       }
       lock.deleteFile(); // last: without it, a start would take the rest for whole

@@ -71,8 +71,8 @@ public final class Founding {
     return "beyond loopback, and with founding(false), a cluster is founded only on request. For a"
         + " new, empty cluster, run once: kv init "
         + initArguments
-        + ". If the cluster has lost its data, run kv restore, or kv recover on a remaining"
-        + " directory";
+        + ". If the cluster has lost its data, stop the nodes and run kv restore, or kv recover"
+        + " on a remaining directory";
   }
 
   /** Notes what the last round of questions has found against a founding. That ends a request. */
@@ -148,20 +148,18 @@ public final class Founding {
    */
   public void checkAlone(GroupSettings settings) {
     Optional<String> objection = Optional.empty();
-    if (mode == Mode.ON_REQUEST) {
-      String names = " --id " + settings.self().id() + " --cluster " + settings.cluster();
-      objection = Optional.of(advice(settings.dataDir() + names));
-    } else if (backups != null) {
+    if (backups != null) {
       long millis = settings.node().requestTimeout().toMillis();
       objection =
           Blocking.join(
               scheduler.completeOnTimeout(
                   readAsync(backups), unreadable("no answer"), millis, TimeUnit.MILLISECONDS));
     }
-    if (objection.isPresent()) {
+    if (objection.isPresent() || mode == Mode.ON_REQUEST) {
+      String names = " --id " + settings.self().id() + " --cluster " + settings.cluster();
+      String why = objection.orElse(advice(settings.dataDir() + names));
       throw new UnavailableException(
-          settings.dataDir() + " holds no data, and no new cluster is formed: " + objection.get(),
-          null);
+          settings.dataDir() + " holds no data, and no new cluster is formed: " + why, null);
     }
   }
 
@@ -178,9 +176,9 @@ public final class Founding {
           && Folders.holdsBackups(folder)) {
         return Optional.of(
             folder
-                + " holds the backups of an earlier cluster. To get its data back, run kv"
-                + " restore for one node. To start an empty cluster, move the backups away or"
-                + " choose another folder");
+                + " holds the backups of an earlier cluster. To get its data back, stop one"
+                + " node and run kv restore for it. To start an empty cluster, move the backups"
+                + " away or choose another folder");
       }
       return Optional.empty();
     } catch (NoSuchFileException e) {

@@ -202,7 +202,10 @@ final class Formation {
     Optional<String> found = obstacle(seeds, empty, others, hasListened);
     boolean isSeed = empty.containsKey(settings.self().id()); // only seeds are asked for a request
     founding.note(isSeed ? found : found.or(() -> Optional.of("this node is not a seed")));
-    if (veto == null && reportsAny(empty, NEEDS_REQUEST) && !reportsAny(empty, HAS_REQUEST)) {
+    if (veto == null
+        && firstObjection(empty).isEmpty()
+        && reportsAny(empty, NEEDS_REQUEST)
+        && !reportsAny(empty, HAS_REQUEST)) {
       String seed = isSeed ? settings.self().address() : seeds.addresses().iterator().next();
       return without(found.orElse("all seeds are empty") + "; " + Founding.advice("--at " + seed));
     } else if (found.isPresent()) {
@@ -235,19 +238,12 @@ final class Formation {
     }
     objection =
         founding.backupObjection().map(why -> "on " + settings.self().id() + ", " + why).orElse("");
-    Optional<String> objected =
-        Stream.concat(
-                Stream.of(objection),
-                empty.values().stream().map(facts -> facts.getOrDefault(OBJECTION, "")))
-            .filter(why -> !why.isEmpty())
-            .findFirst();
+    Optional<String> objected = firstObjection(empty);
     if (objected.isPresent()) {
-      return Optional.of(
-          "no member answers, and no new cluster is formed: "
-              + objected.get()
-              + (others.isEmpty() ? "" : "; " + others));
+      return Optional.of(objected.get() + (others.isEmpty() ? "" : "; " + others));
     } else if (!others.isEmpty()) {
-      return Optional.of("no member answers, and a new cluster needs all seeds: " + others);
+      return Optional.of(
+          "a new cluster needs all seeds, but these do not answer that they are empty: " + others);
     } else if (empty.size() < needed) {
       return Optional.of(
           "a new cluster needs "
@@ -258,6 +254,14 @@ final class Formation {
     return hasListened
         ? Optional.empty()
         : Optional.of("this node is still checking for an existing cluster");
+  }
+
+  private Optional<String> firstObjection(Map<String, Map<String, String>> empty) {
+    return Stream.concat(
+            Stream.of(objection),
+            empty.values().stream().map(facts -> facts.getOrDefault(OBJECTION, "")))
+        .filter(why -> !why.isEmpty())
+        .findFirst();
   }
 
   private @Nullable Map<String, String> without(String why) {

@@ -8,9 +8,12 @@ import io.kvorum.raft.internal.node.resources.DataDirectory;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -61,11 +64,24 @@ public record StartPlan(GroupSettings settings, boolean grows) {
       return new StartPlan(withMembers(settings, stored), grows);
     }
     if (settings.bootstrap() == Bootstrap.SEEDS && settings.node().replicas() > 0) {
-      Formation formation = new Formation(settings, InetAddress::getAllByName);
-      Map<String, String> found = formation.members();
-      return among(settings.foundedBy(formation.emptySeeds()), found);
+      return ofFormation(settings);
     }
     return among(settings, MemberDiscovery.ask(settings));
+  }
+
+  /* The node tells the seeds that its directory is empty, so nothing may fill it meanwhile. */
+  private static StartPlan ofFormation(GroupSettings settings) {
+    Path root = settings.dataDir().toAbsolutePath().normalize();
+    try {
+      DurableFiles.create(root);
+      try (DirectoryLock lock = DirectoryLock.take(root)) {
+        Formation formation = new Formation(settings, InetAddress::getAllByName);
+        Map<String, String> found = formation.members();
+        return among(settings.foundedBy(formation.emptySeeds()), found);
+      }
+    } catch (IOException e) {
+      throw DataDirectory.unusable(root, e);
+    }
   }
 
   /**
