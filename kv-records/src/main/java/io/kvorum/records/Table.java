@@ -20,6 +20,7 @@ import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.Arguments;
+import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.schema.Binder;
 import io.kvorum.records.internal.schema.Binding;
@@ -340,12 +341,12 @@ public final class Table<K, R extends Record> {
    * @throws DuplicateKeyException if its primary key, or its values in a unique index, are taken
    */
   public void insert(R row) {
-    write(row, RowStore.Expiry.NEVER, false);
+    write(row, Expiry.NEVER, false);
   }
 
   /** As {@link #insert(Record)}; the row expires {@code timeToLive} after the commit. */
   public void insert(R row, Duration timeToLive) {
-    write(row, RowStore.Expiry.after(timeToLive), false);
+    write(row, Expiry.after(timeToLive), false);
   }
 
   /**
@@ -358,7 +359,7 @@ public final class Table<K, R extends Record> {
    * @since 0.6
    */
   public void insertAll(Collection<? extends R> rows) {
-    writeAll(rows, RowStore.Expiry.NEVER, false);
+    writeAll(rows, Expiry.NEVER, false);
   }
 
   /**
@@ -371,12 +372,12 @@ public final class Table<K, R extends Record> {
    * @throws DuplicateKeyException if another row has the same values in a unique index
    */
   public void put(R row) {
-    write(row, RowStore.Expiry.NEVER, true);
+    write(row, Expiry.NEVER, true);
   }
 
   /** As {@link #put(Record)}; the row expires {@code timeToLive} after the commit. */
   public void put(R row, Duration timeToLive) {
-    write(row, RowStore.Expiry.after(timeToLive), true);
+    write(row, Expiry.after(timeToLive), true);
   }
 
   /**
@@ -386,7 +387,7 @@ public final class Table<K, R extends Record> {
    * @since 0.6
    */
   public void putAll(Collection<? extends R> rows) {
-    writeAll(rows, RowStore.Expiry.NEVER, true);
+    writeAll(rows, Expiry.NEVER, true);
   }
 
   /**
@@ -432,7 +433,7 @@ public final class Table<K, R extends Record> {
 
   /** Makes a row expire {@code timeToLive} after the commit. Returns false if there is none. */
   public boolean expireAfter(K key, Duration timeToLive) {
-    RowStore.Expiry expiry = RowStore.Expiry.after(timeToLive);
+    Expiry expiry = Expiry.after(timeToLive);
     return ifPresent(key, row -> row.expire(expiry));
   }
 
@@ -568,11 +569,11 @@ public final class Table<K, R extends Record> {
         .byKey(transaction, options == null ? view : options, read, isFound);
   }
 
-  private void write(R row, RowStore.Expiry expiry, boolean mayReplace) {
+  private void write(R row, Expiry expiry, boolean mayReplace) {
     writeAll(Collections.singleton(row), expiry, mayReplace);
   }
 
-  private void writeAll(Collection<? extends R> all, RowStore.Expiry expiry, boolean mayReplace) {
+  private void writeAll(Collection<? extends R> all, Expiry expiry, boolean mayReplace) {
     List<RowStore.Encoded> encoded = new ArrayList<>();
     KeptRows kept = new KeptRows();
     for (R row : Preconditions.notNull(all, "rows")) { // refuses a bad row before any is written

@@ -14,12 +14,12 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.tools.FieldException;
 import io.kvorum.records.internal.tools.Rows;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Writes rows in their order, many in each transaction. One thread. */
 final class RowLoading {
@@ -137,13 +137,13 @@ final class RowLoading {
   }
 
   /* A replica refuses a timestamp that is long over, or very far ahead. */
-  private static Rows.@Nullable Expiry expiry(long expireAt, long now) {
+  private static Expiry expiry(long expireAt, long now) {
     if (expireAt == RowSpool.Change.KEPT) {
-      return null;
+      return Expiry.KEPT;
     }
     return Expiries.isOver(expireAt, now) || Expiries.isFar(expireAt, now)
-        ? new Rows.Expiry(Duration.ofMillis(Math.max(1, LogTime.millisOf(expireAt) - now)), 0)
-        : new Rows.Expiry(null, expireAt);
+        ? Expiry.after(Duration.ofMillis(Math.max(1, LogTime.millisOf(expireAt) - now)))
+        : new Expiry(false, null, null, expireAt);
   }
 
   private static long bytesOf(List<RowSpool.Change> group) {

@@ -4,6 +4,7 @@ package io.kvorum.records.internal.table;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
+import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
@@ -79,7 +80,7 @@ final class BuildStep {
       wantsToChangeRows = true;
       return false;
     } else if (replacement != null) {
-      table.read(tx, primaryKey).write((shape, old) -> replacement, RowStore.Expiry.KEPT);
+      table.read(tx, primaryKey).write((shape, old) -> replacement, Expiry.KEPT);
       needed = index.entriesOf(schema.row, replacement, primaryKey);
       bytes += Json.heapOf(replacement);
       for (Index any : schema.indexes.values()) {

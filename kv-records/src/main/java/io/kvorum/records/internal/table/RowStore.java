@@ -11,16 +11,15 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -48,27 +47,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RowStore {
   private static final Logger LOG = LoggerFactory.getLogger(RowStore.class);
-
-  /**
-   * What a write does to the expiry of a row.
-   *
-   * @param owner the key whose expiry the row takes over
-   * @param timestamp counts if nothing else is set; 0 for never
-   */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  public record Expiry(
-      boolean isKept, byte @Nullable [] owner, @Nullable Duration timeToLive, long timestamp) {
-    public static final Expiry KEPT = new Expiry(true, null, null, 0);
-    public static final Expiry NEVER = new Expiry(false, null, null, 0);
-
-    static Expiry of(byte[] owner) {
-      return new Expiry(false, owner, null, 0);
-    }
-
-    public static Expiry after(Duration timeToLive) {
-      return new Expiry(false, null, Preconditions.notNull(timeToLive, "timeToLive"), 0);
-    }
-  }
 
   /** A row to write, with only the fields that its writer knows. */
   public record Encoded(byte[] primaryKey, Supplier<Map<String, Object>> tree) {}

@@ -18,6 +18,7 @@ import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.range.CallCursor;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Index;
@@ -341,15 +342,12 @@ public final class Rows {
    * @return how many rows were new or different
    */
   public int putAll(Transaction tx, List<? extends Map<String, ?>> rows) {
-    return putAll(tx, rows, position -> null);
+    return putAll(tx, rows, position -> Expiry.KEPT);
   }
 
-  /** A time to live, or else an expiry timestamp, which is 0 for never. */
-  public record Expiry(@Nullable Duration timeToLive, long timestamp) {}
-
-  /** The same with the expiry of each row, by its position; null keeps the stored one. */
+  /** The same with the expiry of each row, by its position. */
   public int putAll(
-      Transaction tx, List<? extends Map<String, ?>> rows, IntFunction<@Nullable Expiry> expiries) {
+      Transaction tx, List<? extends Map<String, ?>> rows, IntFunction<Expiry> expiries) {
     List<byte[]> primaryKeys = rows.stream().map(this::keyOf).toList();
     Map<Integer, Map<String, Object>> newRows = prepare(tx, primaryKeys, rows);
     int changed = 0;
@@ -357,17 +355,13 @@ public final class Rows {
       Map<String, ?> fields = rows.get(i);
       Map<String, Object> asNew = newRows.get(i);
       RowWrite row = store.read(tx, primaryKeys.get(i));
-      Expiry given = expiries.apply(i);
-      RowStore.Expiry expiry =
-          given == null
-              ? RowStore.Expiry.KEPT
-              : new RowStore.Expiry(false, null, given.timeToLive(), given.timestamp());
+      Expiry expiry = expiries.apply(i);
       if (row.write(
           (shape, old) ->
               asNew != null && old == null && shape.equals(schema.row)
                   ? asNew
                   : merge(shape, fields, old),
-          row.exists() || !expiry.isKept() ? expiry : RowStore.Expiry.NEVER)) {
+          row.exists() || !expiry.isKept() ? expiry : Expiry.NEVER)) {
         changed++;
       }
     }
@@ -415,7 +409,7 @@ public final class Rows {
 
   /** Makes a row expire some time after the commit. Returns false if there is none. */
   public boolean expireAfter(Transaction tx, byte[] key, Duration timeToLive) {
-    return store.ifPresent(tx, key, row -> row.expire(RowStore.Expiry.after(timeToLive)));
+    return store.ifPresent(tx, key, row -> row.expire(Expiry.after(timeToLive)));
   }
 
   /** Deletes a row, even a damaged one. Returns false if there is none. */
