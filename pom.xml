@@ -51,7 +51,7 @@
     <!-- The version of all modules. -->
     <revision>0.11.0-SNAPSHOT</revision>
 
-    <!-- The publisher's details. The release workflow sets them: see CONTRIBUTING.md. -->
+    <!-- The publisher's details. The release workflow sets them: see .github/RELEASING.md. -->
     <kvorum.url/>
     <kvorum.scm/>
     <kvorum.developer.name/>
@@ -592,7 +592,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Beside release: signs, and makes deploy upload to Maven Central. See CONTRIBUTING.md. -->
+      <!-- Beside release: signs, and makes deploy upload to Maven Central. See .github/RELEASING.md. -->
       <id>central</id>
       <build>
         <plugins>
@@ -649,7 +649,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- One fuzz test, for as long as it says: see CONTRIBUTING. -->
+      <!-- One fuzz test, for as long as it says: see kv-tests/README.md. -->
       <id>fuzz</id>
       <properties>
         <jazzer.hooks>true</jazzer.hooks>

@@ -59,7 +59,7 @@
 
   <profiles>
     <profile>
-      <!-- Mutation tests of what decides visibility and of the codec: see CONTRIBUTING. -->
+      <!-- Mutation tests of what decides visibility and of the codec: see kv-tests/README.md. -->
       <id>pit</id>
       <build>
         <plugins>

@@ -1,6 +1,6 @@
 name: release
 
-# CONTRIBUTING.md lists the settings that this workflow reads.
+# .github/RELEASING.md lists the settings that this workflow reads.
 on:
   push:
     tags: ['v*']

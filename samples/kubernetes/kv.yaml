@@ -1,4 +1,4 @@
-# The service of samples/spring-boot as a StatefulSet. docs/guide/kubernetes.md explains it.
+# The service of samples/spring-boot as a StatefulSet. README.md explains it.
 apiVersion: v1
 kind: ConfigMap
 metadata:

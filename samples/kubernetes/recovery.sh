@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Begins a new cluster from a volume that is left, or from the bucket, in the current namespace of
-# kubectl. It deletes no volume. docs/guide/kubernetes.md has the steps.
+# kubectl. It deletes no volume. README.md has the steps.
 set -eu
 
 usage() {

@@ -124,13 +124,13 @@ final class DisasterDrillTest {
       writes = load.writes();
     }
     requireNonNull(running.remove(LEARNER)).close();
-    Run done = kv("guide/recovery", "kv recover DIR", Map.of("DIR", dir(LEARNER)), "yes\n");
+    Run done = kv("guide/failures", "kv recover DIR", Map.of("DIR", dir(LEARNER)), "yes\n");
     assertThat(done.out()).contains("kv groups restore");
     Set<String> lacking = lackingValues(done);
     startRecovered(done);
     Run restored =
         done(
-            "reference/failures",
+            "guide/failures",
             "kv groups restore NAME FOLDER --at NODE",
             Map.of("NAME", "orders", "NODE", address("kv-0")));
     long timestamp = Long.parseLong(last(restored.out(), "commit (\\d+)").group(1));
@@ -152,9 +152,9 @@ final class DisasterDrillTest {
     awaitReady();
     Map<String, String> at =
         Map.of("HOST:PORT", address("kv-0"), "g1", "orders", "acme.", "orders/");
-    done("guide/groups", "kv groups spread --at HOST:PORT", at);
-    done("guide/groups", "kv groups create g1 --at HOST:PORT", at);
-    done("guide/groups", "kv groups move g1 --prefix acme. --at HOST:PORT", at);
+    done("guide/sharding", "kv groups spread --at HOST:PORT", at);
+    done("guide/sharding", "kv groups create g1 --at HOST:PORT", at);
+    done("guide/sharding", "kv groups move g1 --prefix acme. --at HOST:PORT", at);
     // The learner stays one, however long a slow machine takes to bring a lost voter back.
     assertThat(Run.of("placement", "repair-delay", "3600", "--at", address("kv-0")).code())
         .isZero();
@@ -205,8 +205,8 @@ final class DisasterDrillTest {
   private Set<String> recoverFromLearner(List<Write> writes) throws Exception {
     // Step 1
     requireNonNull(running.remove(LEARNER)).close();
-    Run ofVoter = kv("guide/recovery", "kv recover DIR", Map.of("DIR", dir("kv-2")), "no\n");
-    Run ofLearner = kv("guide/recovery", "kv recover DIR", Map.of("DIR", dir(LEARNER)), "no\n");
+    Run ofVoter = kv("guide/failures", "kv recover DIR", Map.of("DIR", dir("kv-2")), "no\n");
+    Run ofLearner = kv("guide/failures", "kv recover DIR", Map.of("DIR", dir(LEARNER)), "no\n");
     LogPosition firstEnd = logEnd(ofLearner, "\n");
     LogPosition furtherEnd = logEnd(ofVoter, "Group orders .*");
     assertThat(firstEnd).isGreaterThan(logEnd(ofVoter, "\n"));
@@ -216,7 +216,7 @@ final class DisasterDrillTest {
     copy(root.resolve("kv-2/groups/orders"), root.resolve(LEARNER + "/groups/orders"));
     Run done =
         kv(
-            "guide/recovery",
+            "guide/failures",
             "kv recover DIR --values-from OTHER",
             Map.of("DIR", dir(LEARNER), "OTHER", dir("kv-2")),
             "yes\n");
@@ -315,7 +315,7 @@ final class DisasterDrillTest {
   private Moment restore(String name, String address, Moment moment, Path dir) throws Exception {
     Run run =
         done(
-            "guide/backup",
+            "guide/backups",
             RESTORE,
             Map.of("orders-2", name, "kv-1:7101", address, "TIME", moment.time(), "DIR", "" + dir));
     MatchResult named = last(run.out(), "up to commit (\\d+), of (\\S+)");
@@ -369,7 +369,7 @@ final class DisasterDrillTest {
   }
 
   private Moment check() throws Exception {
-    Run run = done("guide/backup", "kv check FOLDER", Map.of());
+    Run run = done("guide/backups", "kv check FOLDER", Map.of());
     MatchResult end = last(run.out(), "(\\S+) \\(commit (\\d+)\\)\n");
     return new Moment(end.group(1), Long.parseLong(end.group(2)));
   }

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 
-/** The code of docs/guide/backup.md. */
+/** The code of docs/guide/backups.md. */
 final class BackupGuide {
 
   private BackupGuide() {}

@@ -91,6 +91,15 @@ class ClusterGuideTest {
   }
 
   @Test
+  void theShutdownHookStopsTheServiceBeforeTheNode() throws InterruptedException {
+    KvNode node = start(KvNode.builder().dataDir(folder));
+    Thread hook = ClusterGuide.shutdownHook(() -> node.kv().put(KEY, KEY), node);
+    hook.start();
+    hook.join();
+    assertThat(start(KvNode.builder().dataDir(folder)).kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
   void anInstanceThatReachesNotAllSeedsStoresNoData() {
     assertThatThrownBy(() -> start(instance(0, "cut").startTimeout(Duration.ofMillis(1))))
         .isInstanceOf(UnavailableException.class)

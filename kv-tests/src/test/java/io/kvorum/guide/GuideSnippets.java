@@ -47,7 +47,8 @@ final class GuideSnippets {
   static List<Path> pages() throws IOException {
     try (Stream<Path> guides = Files.list(DOCS.resolve("guide"));
         Stream<Path> reference = Files.list(DOCS.resolve("reference"))) {
-      return Stream.concat(guides, reference).sorted().toList();
+      Stream<Path> operating = Stream.of(DOCS.resolve("operating.md"));
+      return Stream.concat(operating, Stream.concat(guides, reference)).sorted().toList();
     }
   }
 

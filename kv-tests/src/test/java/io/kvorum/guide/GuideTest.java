@@ -45,7 +45,7 @@ class GuideTest {
   void theKotlinCodeIsThatOfItsSample() throws IOException {
     String sample =
         Files.readString(Path.of("../samples/kotlin/src/test/kotlin/sample/KotlinTest.kt"));
-    String page = Files.readString(Path.of("../docs/guide/kotlin.md"));
+    String page = Files.readString(Path.of("../docs/guide/spring.md"));
     assertThat(Pattern.compile("(?s)```kotlin\n(.*?)```").matcher(page).results())
         .isNotEmpty()
         .allSatisfy(block -> assertThat(sample).contains(block.group(1)));

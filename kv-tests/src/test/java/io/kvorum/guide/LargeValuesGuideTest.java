@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.GeneratedValue;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The recipes of the pages about large values. */
+/** The recipes of the section about large values. */
 @Timeout(300)
 class LargeValuesGuideTest {
 
@@ -48,8 +48,9 @@ class LargeValuesGuideTest {
           guide.publish("a", String.valueOf(i), content(i));
           return i;
         });
-    assertThat(guide.list(KeyRange.all()))
-        .containsExactly("files/a is large: " + LENGTH, "titles/a: 1");
+    assertThat(kv.scan(KeyRange.all(), 10))
+        .extracting(entry -> Codec.utf8().decode(entry.key()) + ": " + entry.valueLength())
+        .containsExactly("files/a: " + LENGTH, "titles/a: 1");
     clock.advance(Duration.ofHours(2));
     assertStored(
         guide,
@@ -61,8 +62,7 @@ class LargeValuesGuideTest {
   @KvorumTest
   void aStreamThatFailsLeavesTheEarlierValue(ReplicatedKv kv) throws IOException {
     LargeValuesGuide guide = new LargeValuesGuide(kv);
-    Files.copy(content(1), folder.resolve("file"));
-    guide.storePatiently(LargeValuesGuide.key("a"), folder.resolve("file"));
+    guide.store("a", content(1));
     InputStream failing =
         halfway(
             2,
@@ -71,8 +71,9 @@ class LargeValuesGuideTest {
             });
     assertThatThrownBy(() -> guide.store("a", failing)).hasMessageContaining("broken");
     assertStored(guide, 1);
-    assertThat(guide.describe(LargeValuesGuide.key("a")))
-        .isEqualTo(LENGTH + " bytes, a large value");
+    assertThatThrownBy(() -> kv.get(LargeValuesGuide.key("a")))
+        .isInstanceOfSatisfying(
+            LargeValueException.class, large -> assertThat(large.length()).isEqualTo(LENGTH));
   }
 
   @Test

@@ -26,7 +26,7 @@ import org.springframework.data.domain.PageRequest;
 import org.springframework.data.domain.Pageable;
 import org.springframework.data.domain.Sort;
 
-/** The code of the guide to lists and relations. */
+/** The code of "Lists and relations" in the guide to tables. */
 @KvorumTest
 class ListsGuideTest {
 

@@ -64,23 +64,6 @@ final class MapsGuide {
 
   // guide ends
 
-  // guide: transfer
-  static boolean transfer(ReplicatedKv kv, String from, String to, long amount) {
-    KvMap<String, Long> accounts = kv.map("accounts/", Codec.utf8(), Codec.int64());
-    return kv.transact(
-        tx -> {
-          var inTx = accounts.in(tx);
-          if (inTx.getOrDefault(from, 0L) < amount) {
-            return false;
-          }
-          inTx.merge(from, -amount, Long::sum);
-          inTx.merge(to, amount, Long::sum);
-          return true;
-        });
-  }
-
-  // guide ends
-
   // guide: config
   static KvMirror<String, String> config(ReplicatedKv kv) {
     KvMap<String, String> settings = kv.map("config/", Codec.utf8(), Codec.utf8());

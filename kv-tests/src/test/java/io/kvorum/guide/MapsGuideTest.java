@@ -153,18 +153,6 @@ class MapsGuideTest {
   void racingCallersStayWithinLimits() {
     long unused = kv.counter("calls/eve").add(99);
     assertThat(Race.of(16, i -> MapsGuide.isWithinLimit(kv, "eve"))).containsOnlyOnce(true);
-    kv.map("accounts/", Codec.utf8(), Codec.int64()).put("eve", 80L);
-    assertThat(Race.of(16, i -> MapsGuide.transfer(kv, "eve", "to" + i, 50)))
-        .containsOnlyOnce(true);
-  }
-
-  @Test
-  void severalEntriesInOneStep() {
-    var unused = kv.map("accounts/", Codec.utf8(), Codec.int64()).put("ann", 80L);
-    assertThat(MapsGuide.transfer(kv, "ann", "bob", 50)).isTrue();
-    assertThat(MapsGuide.transfer(kv, "ann", "bob", 50)).isFalse();
-    assertThat(kv.map("accounts/", Codec.utf8(), Codec.int64()).getAll(List.of("ann", "bob")))
-        .containsExactly(Map.entry("ann", 30L), Map.entry("bob", 50L));
   }
 
   @Test

@@ -16,10 +16,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the page about members shows, done. */
+/** Members that are managed by hand, and their examples in the Javadoc. */
 class MembersGuideTest {
 
   @TempDir Path folder;
+
+  private KvNode.Builder settings(String id, String address, String seeds) {
+    return KvNode.builder().dataDir(folder.resolve(id)).peer(id, address).seeds(seeds);
+  }
 
   @Test
   void aGroupOfOneGrowsAndShrinks() {
@@ -27,10 +31,10 @@ class MembersGuideTest {
     String firstAddress = "127.0.0.1:" + ports.get(0);
     String secondAddress = "127.0.0.1:" + ports.get(1);
     String seeds = firstAddress + "," + secondAddress;
-    MembersGuide.found(folder.resolve("n1"), "n1", firstAddress, seeds);
-    try (KvNode first = MembersGuide.start(folder.resolve("n1"), "n1", firstAddress, seeds)) {
+    settings("n1", firstAddress, seeds).init();
+    try (KvNode first = settings("n1", firstAddress, seeds).start()) {
       var unused = first.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
-      try (KvNode second = MembersGuide.start(folder.resolve("n2"), "n2", secondAddress, seeds)) {
+      try (KvNode second = settings("n2", secondAddress, seeds).start()) {
         await()
             .atMost(Duration.ofMinutes(1))
             .until(
@@ -38,14 +42,13 @@ class MembersGuideTest {
                   GroupMember joined = first.members().get("n2");
                   return joined != null && joined.role() == VOTER;
                 });
-        MembersGuide.print(second);
         // javadoc: GroupMember
         for (GroupMember member : first.members().values()) {
           member.trouble().ifPresent(why -> System.out.println(member.id() + ": " + why));
         }
         // javadoc ends
         assertThat(second.kv().get("a".getBytes(UTF_8))).isEqualTo("b".getBytes(UTF_8));
-        MembersGuide.remove(first, "n2");
+        first.removeMember("n2", Duration.ofMinutes(1));
         assertThat(first.members()).containsOnlyKeys("n1");
       }
       unused = first.kv().put("a".getBytes(UTF_8), "c".getBytes(UTF_8));

@@ -59,7 +59,6 @@ class MigrationsGuideTest {
   private record Tables(Table<Long, Member> members, Table<String, Account> accounts) {}
 
   private static Tables declare(ReplicatedKv kv) {
-    // guide: declare
     // javadoc: Migration
     Table<Long, Member> members = Table.builder("members", Member.class, "id", Long.class).open(kv);
     Table<String, Account> accounts =
@@ -69,7 +68,6 @@ class MigrationsGuideTest {
             .open(kv);
     Migration migration = accounts.migration(); // start(), then complete() or rollBack()
     // javadoc ends
-    // guide ends
     assertThat(migration.phase()).isNotNull();
     return new Tables(members, accounts);
   }

@@ -3,16 +3,14 @@ package io.kvorum.guide;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
-import io.kvorum.api.KvPage;
 import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import org.jspecify.annotations.Nullable;
 
-/** The code of docs/guide/choosing-a-read.md. */
+/** The code of the reads in docs/guide/calls.md. */
 final class ReadsGuide {
 
   private final ReplicatedKv kv;
@@ -54,14 +52,6 @@ final class ReadsGuide {
           .mapToLong(item -> item.getValue() * prices.getOrDefault(item.getKey(), 0L))
           .sum();
     }
-  }
-
-  // guide ends
-
-  // guide: pages
-  /** The token is null at first, and then {@code next()} of the previous page. */
-  KvPage<KvEntry<String, Long>> page(@Nullable String token) {
-    return prices().entries().page(token, 50);
   }
 
   // guide ends

@@ -46,7 +46,7 @@ class ReadsGuideTest {
     long commitTs = first.prices().put("100", 2L).timestamp();
     assertThat(second.after("100", commitTs)).isEqualTo(2);
     assertThat(second.before("100", commitTs)).isOne();
-    String token = first.page(null).next();
+    String token = first.prices().entries().page(null, 50).next();
 
     try (MvccCursor cursor = survivor.openCursor(KeyRange.all())) {
       first.prices().put("100", 3L);
@@ -59,7 +59,7 @@ class ReadsGuideTest {
     assertThat(second.after("100", commitTs)).isEqualTo(3);
     assertThatThrownBy(() -> second.before("100", commitTs))
         .isInstanceOf(ReadTimestampCompactedException.class);
-    assertThat(second.page(token).items()).hasSize(20);
+    assertThat(second.prices().entries().page(token, 50).items()).hasSize(20);
     assertThat(second.total()).isEqualTo(72);
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import java.nio.file.Path;
 
-/** The code of docs/guide/tls.md. */
+/** The code of docs/guide/security.md. */
 final class TlsGuide {
 
   private TlsGuide() {}

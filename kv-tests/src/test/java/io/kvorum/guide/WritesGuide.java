@@ -10,16 +10,14 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.Update;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** The code of docs/guide/writes-and-errors.md. */
+/** The code of the writes, errors and threads in docs/guide/calls.md. */
 final class WritesGuide {
 
   private final ReplicatedKv kv;
@@ -74,15 +72,6 @@ final class WritesGuide {
       throw doubt; // too late to ask: only the data can tell
     }
     return outcome instanceof RequestOutcome.Committed;
-  }
-
-  // guide ends
-
-  // guide: expiry
-  /** Remembers a login for half an hour. */
-  Commit login(UUID token, String user) {
-    KvMap<UUID, String> logins = kv.map("logins/", Codec.uuid(), Codec.utf8());
-    return logins.put(token, user, Duration.ofMinutes(30));
   }
 
   // guide ends

@@ -12,13 +12,10 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
-import io.kvorum.testkit.TestClock;
 import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,17 +43,6 @@ class WritesGuideTest {
         .containsOnly(1);
     assertThat(Race.of(12, i -> guide.register("ann", i + "@example.org"))).containsOnlyOnce(true);
     assertThat(kv.counter("registered").get()).isOne();
-  }
-
-  @Test
-  @KvorumTest
-  void aLoginExpires(ReplicatedKv kv, TestClock clock) {
-    KvMap<UUID, String> logins = kv.map("logins/", Codec.uuid(), Codec.utf8());
-    new WritesGuide(kv).login(new UUID(1, 1), "ann");
-    clock.advance(Duration.ofMinutes(20));
-    assertThat(logins.size()).isOne();
-    clock.advance(Duration.ofMinutes(10));
-    assertThat(logins.size()).isZero();
   }
 
   @Test

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every relative link of the documents leads somewhere, the README leads to every page, and the
- * tests that the design pages name exist.
+ * tests that the notes for maintainers name exist.
  */
 class DocumentsTest {
 
@@ -32,7 +32,8 @@ class DocumentsTest {
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
   private static final Pattern TEST =
-      Pattern.compile("`([A-Z]\\w*(?:Test|Properties|Contract))((?:[.]\\w+)*)`");
+      Pattern.compile(
+          "(?:`|\\{@code[\\s*]+)([A-Z]\\w*(?:Test|Properties|Contract))((?:[.]\\w+)*)[`}]");
   private static final Pattern SUPERTYPE = Pattern.compile("class \\w+\\s+extends\\s+(\\w+)");
 
   @TempDir Path folder;
@@ -87,11 +88,19 @@ class DocumentsTest {
   }
 
   @Test
-  void everyTestThatADesignPageNamesExists() throws IOException {
-    List<Path> design =
-        pages(ROOT).stream().filter(page -> page.startsWith(ROOT.resolve("docs/design"))).toList();
-    assertThat(design).isNotEmpty();
-    assertThat(missingTests(design)).isEmpty();
+  void everyTestThatTheNotesForMaintainersNameExists() throws IOException {
+    List<Path> notes = new ArrayList<>(pages(ROOT));
+    notes.removeIf(
+        page ->
+            page.startsWith(ROOT.resolve("docs")) && !page.startsWith(ROOT.resolve("docs/design")));
+    notes.remove(ROOT.resolve("CHANGELOG.md"));
+    notes.addAll(sources().get("package-info"));
+    assertThat(notes)
+        .contains(
+            ROOT.resolve("docs/design/durability.md"),
+            ROOT.resolve("kv-raft/README.md"),
+            ROOT.resolve("samples/orders/README.md"));
+    assertThat(missingTests(notes)).isEmpty();
   }
 
   @Test
@@ -99,18 +108,20 @@ class DocumentsTest {
     String text =
         """
         `DocumentsTest`, `DocumentsTest.aMissingTestIsFound`, `AbsentTest`, `Other.method`,
-        `DocumentsTest.aMissingTest`, `DocumentsTest.assertThat`, `AbsentProperties.method`
+        `DocumentsTest.aMissingTest`, `DocumentsTest.assertThat`, `AbsentProperties.method`,
+        {@code DocumentsTest}, {@code GoneTest}
         """;
     assertThat(missingTests(List.of(Files.writeString(folder.resolve("a.md"), text))))
         .containsExactly(
             "a.md: `AbsentTest`",
             "a.md: `DocumentsTest.aMissingTest`",
             "a.md: `DocumentsTest.assertThat`",
-            "a.md: `AbsentProperties.method`");
+            "a.md: `AbsentProperties.method`",
+            "a.md: {@code GoneTest}");
   }
 
-  /** A page names a test as {@code SomeTest} or {@code SomeTest.method}, in backticks. */
-  private static List<String> missingTests(List<Path> pages) throws IOException {
+  /** A page names a test as {@code SomeTest} or {@code SomeTest.method}, marked as code. */
+  private List<String> missingTests(List<Path> pages) throws IOException {
     Map<String, List<Path>> sources = sources();
     List<String> missing = new ArrayList<>();
     for (Path page : pages) {
@@ -121,7 +132,7 @@ class DocumentsTest {
           exists &= member.isEmpty() || declares(sources, named.group(1), member);
         }
         if (!exists) {
-          missing.add(page.getFileName() + ": " + named.group());
+          missing.add(name(page) + ": " + named.group());
         }
       }
     }
@@ -145,9 +156,10 @@ class DocumentsTest {
     return false;
   }
 
-  /** The Java files of all modules, by the names of their classes. */
+  /** The Java files of all modules and samples, by the names of their classes. */
   private static Map<String, List<Path>> sources() throws IOException {
-    List<Path> folders = new ArrayList<>(List.of(ROOT.resolve("test-rules")));
+    List<Path> folders =
+        new ArrayList<>(List.of(ROOT.resolve("test-rules"), ROOT.resolve("samples")));
     try (Stream<Path> modules = Files.list(ROOT)) {
       modules.map(module -> module.resolve("src")).filter(Files::isDirectory).forEach(folders::add);
     }
@@ -163,15 +175,25 @@ class DocumentsTest {
     return sources;
   }
 
-  /** The pages at the root and below docs. */
+  /** The pages at the root, below docs, and at the top of each module and sample. */
   private static List<Path> pages(Path root) throws IOException {
-    try (Stream<Path> top = Files.list(root);
-        Stream<Path> docs = Files.walk(root.resolve("docs"))) {
-      return Stream.concat(top, docs).filter(file -> file.toString().endsWith(".md")).toList();
+    try (Stream<Path> top = Files.walk(root, 2);
+        Stream<Path> docs = Files.walk(root.resolve("docs"));
+        Stream<Path> samples = Files.walk(root.resolve("samples"), 2)) {
+      Stream<Path> modules = top.filter(file -> Files.exists(file.resolveSibling("pom.xml")));
+      return Stream.of(modules, docs, samples)
+          .flatMap(files -> files)
+          .filter(file -> file.toString().endsWith(".md"))
+          .toList();
     }
   }
 
-  private static List<String> brokenLinks(List<Path> pages) throws IOException {
+  /** Many pages are called README.md, so a page of the project is named by its path. */
+  private Path name(Path page) {
+    return page.startsWith(folder) ? folder.relativize(page) : ROOT.relativize(page);
+  }
+
+  private List<String> brokenLinks(List<Path> pages) throws IOException {
     List<String> broken = new ArrayList<>();
     for (Path page : pages) {
       for (String link : links(page)) {
@@ -179,7 +201,7 @@ class DocumentsTest {
         int hash = link.indexOf('#');
         if (!Files.exists(target)
             || (hash >= 0 && !anchors(target).contains(link.substring(hash + 1)))) {
-          broken.add(page.getFileName() + ": " + link);
+          broken.add(name(page) + ": " + link);
         }
       }
     }

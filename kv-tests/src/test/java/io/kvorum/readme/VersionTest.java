@@ -20,7 +20,7 @@ class VersionTest {
     "README.md, slf4j-simple</artifactId>\\s*<version>, slf4j.version",
     "docs/installing.md, kv-raft</artifactId>\\s*<version>, revision",
     "docs/installing.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
-    "docs/guide/spring-boot.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
+    "docs/guide/spring.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
     "docs/tutorial.md, spring-boot-starter-parent</artifactId>\\s*<version>, spring.boot.version",
     "samples/spring-boot/pom.xml, <kvorum.version>, revision",
     "samples/spring-boot/pom.xml, <shedlock.version>, shedlock.version",

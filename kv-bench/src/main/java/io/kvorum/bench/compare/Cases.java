@@ -3,7 +3,6 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.LoadCase;
 import java.util.List;
-import java.util.Map;
 
 /**
  * What a run measures.
@@ -11,20 +10,15 @@ import java.util.Map;
  * @param all the first one is also the load of the first minute
  * @param brief those of them that write too little to meet a compaction or a checkpoint; their
  *     rounds are shorter
- * @param fewer the systems that get only some of them
  */
-record Cases(List<LoadCase> all, List<LoadCase> brief, Map<PeerSystem, List<LoadCase>> fewer) {
+record Cases(List<LoadCase> all, List<LoadCase> brief) {
 
   /** The round of a brief case is shorter by this factor. */
   static final int BRIEFER = 3;
 
-  /** The same cases and rounds for all systems. */
+  /** The same rounds for all cases. */
   static Cases alike(List<LoadCase> all) {
-    return new Cases(all, List.of(), Map.of());
-  }
-
-  List<LoadCase> of(PeerSystem system) {
-    return fewer.getOrDefault(system, all);
+    return new Cases(all, List.of());
   }
 
   /** The length of this case's round, in a run whose full rounds have these seconds. */

@@ -342,7 +342,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     List<String> jvm = new ArrayList<>(jvmOptions());
     jvm.addAll(List.of("-cp", PeerClassPath.of(system, earlier)));
     Path own = Files.createDirectory(folder.resolve(system.toString()));
-    List<LoadCase> loads = cases().of(system);
+    List<LoadCase> loads = cases().all();
     int replicas = PeerSystem.REPLICAS;
     Placement placement = new Placement(system, spread, colocate);
     boolean hasClient = loads.stream().map(LoadCase::workload).anyMatch(placement::usesClient);

@@ -30,7 +30,7 @@ final class CompareRun implements AutoCloseable {
   private final List<Entrant> entrants = new ArrayList<>();
 
   /** A system, and what has been measured of it. */
-  private final class Entrant implements Schedule.Runner {
+  private static final class Entrant implements Schedule.Runner {
     final PeerSystem name;
     final RunningSystem system;
     final Map<LoadCase, List<RoundResult>> rounds = new LinkedHashMap<>();
@@ -48,7 +48,7 @@ final class CompareRun implements AutoCloseable {
 
     @Override
     public boolean takes(LoadCase load) {
-      return cases.of(name).contains(load) && system.isAlive() && system.offers(load);
+      return system.isAlive() && system.offers(load);
     }
 
     @Override

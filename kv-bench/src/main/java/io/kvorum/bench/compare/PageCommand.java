@@ -22,8 +22,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -32,10 +30,7 @@ import picocli.CommandLine.ParameterException;
     name = "page",
     mixinStandardHelpOptions = true,
     description = {
-      "Measures the figures of docs/benchmarks.md, and writes them into that page, the page on the"
-          + " method and the README. Takes about 70 minutes; needs git, PostgreSQL, and what"
-          + " compare --standard needs. Each part keeps its results in a folder, so that one can be"
-          + " repeated. --earlier adds a release to the parts standard and tables."
+      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README. Takes about 45 minutes; needs git, PostgreSQL, etcd, and what compare --standard needs. Each part keeps its results in a folder, so that one can be repeated."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -46,8 +41,6 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   /** Of a part's time, for checking its tables and ending its processes. */
   private static final int ENDING_SECONDS = 60;
-
-  @Mixin private EarlierRelease earlier = new EarlierRelease();
 
   @Option(names = "--steal-retries", paramLabel = "N", description = "As in compare. Default: 0.")
   private int stealRetries;
@@ -78,7 +71,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       names = "--warmup-limit",
       paramLabel = "S",
       description =
-          "The longest warm-up of a system. Default: 150 in the parts standard and sync-modes, otherwise 300.")
+          "The longest warm-up of a system. Default: 150 in the parts etcd and sync-modes, otherwise 300.")
   private @Nullable Integer warmupLimit;
 
   @Option(
@@ -124,7 +117,6 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     checkIfGiven("--seconds", seconds, MAX_SECONDS);
     checkIfGiven("--warmup-limit", warmupLimit, MAX_SECONDS);
     checkIfGiven("--minutes", minutes, MAX_MINUTES);
-    earlier.check(spec());
     check("--steal-retries", stealRetries, 0, Plan.MAX_STEAL_RETRIES);
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {
@@ -159,33 +151,15 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     return parts.isEmpty() ? List.of(PagePart.values()) : parts;
   }
 
-  /**
-   * Writes the documents from saved results, once an independent part or both comparisons have
-   * some.
-   */
+  /** Writes the documents from saved results. */
   void write(Path results, Path root, Path target) throws IOException {
-    if (!saved && !Page.hasComparisons(results)) {
-      boolean hasOthers =
-          PagePart.INDEPENDENT.stream().anyMatch(part -> PageResults.exist(results, part));
-      say(
-          (hasOthers ? "the other comparisons stay: their page" : "no page was written: it")
-              + " needs results for each of "
-              + PagePart.COMPARISONS);
-      if (!hasOthers) {
-        return;
-      }
-    }
     Page page = Page.read(results, isDraft());
+    if (page.comparisons().isEmpty() && page.apply() == null) {
+      throw new BenchmarkFailedException(results + " has no results", null);
+    }
     page.write(root, target);
     PrintWriter stdout = spec().commandLine().getOut();
-    stdout.println(
-        "written: "
-            + target
-            + " (README.md, "
-            + Page.FILE
-            + ", its chart and "
-            + MethodPage.FILE
-            + ")");
+    stdout.println("written: " + target + " (README.md and " + Page.FILE + ")");
     stdout.flush();
     Map<PagePart, List<String>> missing = page.missing();
     if (!missing.isEmpty()) {
@@ -206,7 +180,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
   /** A part that fails does not keep the later parts from being measured. */
   private void measure(List<PagePart> wanted, Path root, Path results) throws Exception {
     wanted.stream().flatMap(part -> part.systems().stream()).forEach(this::checkAvailable);
-    PageResults.Origin origin = new PageResults.Origin(commit(root), command(), release());
+    PageResults.Origin origin = new PageResults.Origin(commit(root), release());
     long begin = System.nanoTime();
     List<PagePart> failed = new ArrayList<>();
     for (int i = 0; i < wanted.size(); i++) {
@@ -242,23 +216,9 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     return share * (60.0 * minutes - usedSeconds) - ENDING_SECONDS;
   }
 
-  /** This command with its options, but without the paths of this machine. */
-  String command() {
-    StringBuilder text = new StringBuilder("./kv bench page");
-    for (OptionSpec option : spec().commandLine().getParseResult().matchedOptionsSet()) {
-      text.append(' ').append(option.longestName());
-      if (option.type() == Path.class) {
-        text.append(" DIR");
-      } else if (option.type() != boolean.class) {
-        text.append(' ').append(String.join(",", option.stringValues()));
-      }
-    }
-    return text.toString();
-  }
-
   private void checkAvailable(PeerSystem system) {
     try {
-      PeerClassPath.of(system, earlier);
+      PeerClassPath.of(system, new EarlierRelease());
     } catch (LoadFailedException e) {
       throw new BenchmarkFailedException(system + " cannot run here: " + e.getMessage(), e);
     }
@@ -274,9 +234,6 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
             "--steal-retries=" + stealRetries);
     List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + (dir == null ? folder : dir)));
-    if (part.takesEarlier()) {
-      earlier.folder().ifPresent(jars -> options.add("--earlier=" + jars));
-    }
     return options;
   }
 

@@ -4,7 +4,6 @@ package io.kvorum.bench.compare;
 import static java.util.stream.Collectors.joining;
 
 import io.kvorum.bench.driver.Json;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,12 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * The saved results of one published comparison.
- *
- * @param part for the methods on systems and rows, one that has {@link PageRow}s. Its last two
- *     systems are Kvorum with local reads and the peer
- */
+/** The saved results of one published comparison. */
 record PageResults(PagePart part, Origin origin, Figures figures) {
 
   /**
@@ -26,7 +20,7 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
    *
    * @param release such as 0.10
    */
-  record Origin(String commit, String command, String release) {
+  record Origin(String commit, String release) {
 
     static final String FILE = "origin.json";
 
@@ -34,13 +28,8 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
 
     /** The sentence below the table of a part. */
     String sentence(PagePart part) {
-      List<PagePart> parts =
-          PagePart.COMPARISONS.contains(part) ? PagePart.COMPARISONS : List.of(part);
-      return "Measured on release "
-          + release
-          + (", commit " + commit + ". To repeat it, run `./kv bench page --parts ")
-          + parts.stream().map(String::valueOf).collect(joining(","))
-          + "`.";
+      return "Measured on release %s, commit %s. To repeat it, run `./kv bench page --parts %s`."
+          .formatted(release, commit, part);
     }
 
     /** The release that a {@link #sentence} in this text names. */
@@ -56,10 +45,6 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
 
   /** Reads a part's folder, and refuses the figures of inconsistent tables. */
   static PageResults read(Path results, PagePart part, boolean isDraft) throws IOException {
-    if (!exist(results, part)) {
-      throw new BenchmarkFailedException(
-          results + " has no results for " + part + "; measure them with --parts " + part, null);
-    }
     CompareReport report = read(results, part, part.resultsFile(), CompareReport.class);
     report.requireConsistency();
     return new PageResults(
@@ -76,90 +61,44 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
         && Files.exists(folder.resolve(part.resultsFile()));
   }
 
-  CompareReport report() {
-    return figures.report();
-  }
-
-  PeerSystem kvorum(boolean localReads) {
-    return part.systems().get(localReads ? part.systems().size() - 2 : 0);
-  }
-
-  PeerSystem peer() {
-    return part.systems().get(part.systems().size() - 1);
-  }
-
-  String peerName() {
-    return peer() == PeerSystem.POSTGRES ? "PostgreSQL" : "RheaKV";
-  }
-
-  /** The earlier release, if it was measured. */
-  Optional<PeerSystem> earlier() {
-    return Stream.of(PeerSystem.values())
-        .filter(system -> system.isEarlier() && report().of(system).isPresent())
-        .findFirst();
-  }
-
-  /** The settings of local reads with which a row is measured. */
-  List<Boolean> localReads(PageRow row) {
-    if (kvorum(false) == kvorum(true)) {
-      return List.of(true);
-    }
-    return part.cases().of(kvorum(true)).contains(row.load())
-        ? List.of(false, true)
-        : List.of(false);
-  }
-
-  Optional<Spread> toPeer(PageRow row, boolean localReads) {
-    return figures.ratio(kvorum(localReads), peer(), row.load());
-  }
-
   /** The part's table, with its origin. */
   String table() {
-    String table =
-        switch (part) {
-          case LISTS -> new ListFigures(figures).table();
-          case SYNC_MODES -> new SyncModeFigures(this).table();
-          default -> peerTable();
-        };
-    return table + "\n\n" + origin.sentence(part);
+    CompareReport report = figures.report();
+    return (part == PagePart.SYNC_MODES ? new SyncModeFigures(this).table() : peerTable())
+        + ("\n\n" + origin.sentence(part))
+        + (" Machine: " + report.machine().platform())
+        + (". Versions: "
+            + report.systems().stream()
+                .flatMap(system -> Stream.ofNullable(system.settings().get("version")))
+                .distinct()
+                .collect(joining("; ", "", ".")));
   }
 
   private String peerTable() {
+    PeerSystem kvorum = part.systems().get(0);
+    PeerSystem peer = part.systems().get(1);
+    String name = peer == PeerSystem.POSTGRES ? "PostgreSQL" : peer.toString();
     PageTable table =
-        new PageTable("calls a second", "Kvorum", peerName(), "ratio", "ratio by the busiest host");
-    for (PageRow row : PageRow.of(part)) {
-      for (boolean localReads : localReads(row)) {
-        PeerSystem kvorum = kvorum(localReads);
-        table.row(
-            row.title(localReads),
-            figures.rate(kvorum, row.load()),
-            figures.rate(peer(), row.load()),
-            toPeer(row, localReads).map(Spread::asRatio),
-            figures.ratio(peer(), kvorum, row.load(), Cost.BUSIEST_PROCESSOR).map(Spread::asRatio));
-      }
+        new PageTable("calls a second", "Kvorum", name, "ratio", "ratio by the busiest host");
+    for (PageRow row : part.rows()) {
+      table.row(
+          row.title(kvorum == PeerSystem.LOCAL_SYNC),
+          figures.rate(kvorum, row.load()),
+          figures.rate(peer, row.load()),
+          toPeer(row).map(Spread::asRatio),
+          figures.ratio(peer, kvorum, row.load(), Cost.BUSIEST_PROCESSOR).map(Spread::asRatio));
     }
     return table.toString();
   }
 
-  /** The titles of the rows that lack a figure. */
-  List<String> missing() {
-    return switch (part) {
-      case LISTS -> new ListFigures(figures).missing();
-      case SYNC_MODES -> new SyncModeFigures(this).missing();
-      default -> lackingRatios().stream().map(PageRow::title).toList();
-    };
+  private Optional<Spread> toPeer(PageRow row) {
+    return figures.ratio(part.systems().get(0), part.systems().get(1), row.load());
   }
 
-  /** The rows that lack a ratio to the peer, or to the earlier release. */
-  private List<PageRow> lackingRatios() {
-    return PageRow.of(part).stream()
-        .filter(
-            row ->
-                localReads(row).stream().anyMatch(local -> toPeer(row, local).isEmpty())
-                    || earlier()
-                        .filter(
-                            release -> figures.ratio(kvorum(false), release, row.load()).isEmpty())
-                        .isPresent())
-        .toList();
+  /** The titles of the rows that lack a figure. */
+  List<String> missing() {
+    return part == PagePart.SYNC_MODES
+        ? new SyncModeFigures(this).missing()
+        : part.rows().stream().filter(row -> toPeer(row).isEmpty()).map(PageRow::title).toList();
   }
 }

@@ -3,22 +3,21 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
-import java.util.List;
-import java.util.stream.Stream;
 
-/** The cases whose figures are published, in the order of the page. */
+/** The cases whose figures are published. */
 enum PageRow {
-  GET("gets, 24 in flight", Workload.GET, 24),
-  YCSB_B("YCSB B (95 % gets), 24 in flight", Workload.YCSB_B, 24),
-  PUT("puts, 24 in flight", Workload.PUT, 24),
-  MANY_PUTS("puts, 192 in flight", Workload.PUT, 192),
   ROW_BY_KEY("a row by its key", Workload.TATP_GET, 18),
-  ROW_BY_INDEX("a row by a unique index", Workload.TATP_GET_BY, 18),
   TATP("TATP mix (80 % reads)", Workload.TATP, 18),
   TATP_CLIENT("TATP mix at a client", Workload.TATP_CLIENT, 18),
   TPCC("TPC-C mix", Workload.TPCC_SPREAD, 8),
   TPCC_LEADER("TPC-C mix at the leader", Workload.TPCC, 8),
-  TPCC_CLIENT("TPC-C mix at a client", Workload.TPCC_CLIENT, 8);
+  TPCC_CLIENT("TPC-C mix at a client", Workload.TPCC_CLIENT, 8),
+  JOBS("jobs, 24 workers", Workload.JOBS, 24),
+  COLD_GET("a cold row by its key", Workload.COLD_GET, 64),
+  COLD_WRITE("read ten cold rows and write one", Workload.COLD_READ_10, 32),
+  GET("gets, 24 in flight", Workload.GET, 24),
+  PUT("puts, 24 in flight", Workload.PUT, 24),
+  MANY_PUTS("puts, 192 in flight", Workload.PUT, 192);
 
   private final String title;
   private final Workload workload;
@@ -30,13 +29,9 @@ enum PageRow {
     this.callers = callers;
   }
 
-  /** The rows of a part; none if it has no table. */
-  static List<PageRow> of(PagePart part) {
-    return Stream.of(values()).filter(row -> part.cases().all().contains(row.load())).toList();
-  }
-
-  static List<LoadCase> loads(PageRow... rows) {
-    return Stream.of(rows).map(PageRow::load).toList();
+  /** As {@link Cases#brief}. */
+  boolean isBrief() {
+    return this == ROW_BY_KEY || this == GET;
   }
 
   String title() {

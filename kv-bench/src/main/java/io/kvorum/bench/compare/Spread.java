@@ -10,8 +10,6 @@ import java.util.stream.DoubleStream;
 /** The median of some rounds, and their range. */
 public record Spread(double median, double lowest, double highest) {
 
-  static final String ABOUT_EQUAL = "about equal";
-
   /** Summarises one or more rounds. */
   public static Spread of(double... rounds) {
     DoubleSummaryStatistics all = DoubleStream.of(rounds).summaryStatistics();
@@ -25,7 +23,7 @@ public record Spread(double median, double lowest, double highest) {
   }
 
   /** One of the figures, with as many decimals as the median deserves. */
-  String text(double figure) {
+  private String text(double figure) {
     String format = median < 2 ? "%.2f" : median < 10 ? "%.1f" : "%,.0f";
     return String.format(Locale.ROOT, format, figure);
   }
@@ -35,7 +33,7 @@ public record Spread(double median, double lowest, double highest) {
     if (lowest >= 1.005 || highest < 0.995) {
       return Optional.empty();
     }
-    return Optional.of(median >= 0.8 && median <= 1.25 ? ABOUT_EQUAL : "inconclusive");
+    return Optional.of(median >= 0.8 && median <= 1.25 ? "about equal" : "inconclusive");
   }
 
   /** As {@link #toString}, and says so if the rounds show no winner. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A workload derived from TPC-C. Its results are not TPC-C results: docs/design/benchmarking.md
- * lists the differences.
+ * A workload derived from TPC-C. Its results are not TPC-C results: kv-bench/README.md lists the
+ * differences.
  *
  * <p>{@link io.kvorum.bench.tpcc.Population} generates the initial rows, each {@link
  * io.kvorum.bench.tpcc.Terminal} calls the transactions of a {@link io.kvorum.bench.tpcc.Database},

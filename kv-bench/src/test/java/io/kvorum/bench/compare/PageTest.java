@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.delay.Held;
@@ -21,20 +22,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.DoubleStream;
-import javax.xml.parsers.DocumentBuilderFactory;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.w3c.dom.NodeList;
 import picocli.CommandLine;
 
 /** Made-up results are written into small documents. */
@@ -44,23 +45,19 @@ final class PageTest {
   private static final Map<PeerSystem, Double> SPEEDS =
       Map.of(
           PeerSystem.KVORUM_NOSYNC, 1.25,
-          PeerSystem.KVORUM_LOCAL, 4.0,
           PeerSystem.LOCAL_SYNC, 40.0,
-          PeerSystem.RHEAKV, 0.8,
-          PeerSystem.POSTGRES, 2.0,
-          PeerSystem.EARLIER_SYNC, 0.5);
+          PeerSystem.ETCD, 0.8,
+          PeerSystem.POSTGRES, 2.0);
 
   private static final Map<String, List<String>> BLOCKS =
       Map.of(
           "README.md",
           List.of("speed", "apply", "sync-modes"),
           Page.FILE,
-          List.of("standard", "tables-standard", "tables", "lists", "apply", "sync-modes"),
-          MethodPage.FILE,
-          List.of("run", "earlier", "tables-standard", "sync-modes", "lists"));
+          Stream.of(PagePart.values()).map(String::valueOf).toList());
 
   private static final String TPCC_ROW =
-      "| TPC-C mix | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.50 (0.50-0.50) |";
+      "| TPC-C mix at a client | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.50 (0.50-0.50) |";
 
   private static final Path ROOT = Path.of("..");
 
@@ -70,7 +67,7 @@ final class PageTest {
 
   @BeforeEach
   void saveResultsAndDocuments() throws IOException {
-    for (PagePart part : PagePart.COMPARISONS) {
+    for (PagePart part : EnumSet.complementOf(EnumSet.of(PagePart.APPLY))) {
       save(part, report(part, system -> system));
     }
     List<Object> scores = new ArrayList<>();
@@ -84,7 +81,7 @@ final class PageTest {
       }
     }
     save(PagePart.APPLY, scores);
-    Files.createDirectories(source.resolve("docs/design"));
+    Files.createDirectories(source.resolve("docs"));
     for (String file : BLOCKS.keySet()) {
       Files.write(
           source.resolve(file),
@@ -99,10 +96,11 @@ final class PageTest {
   void thePageHasRatesWithRangesAndRatiosWithinRounds() throws IOException {
     assertThat(write(Page.FILE))
         .contains(
-            "Measured on release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts standard,tables`.",
+            "Measured on release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts tables`. Machine: 2 cores",
+            "Versions: kvorum 1; postgres 1.",
             TPCC_ROW,
             "| TPC-C mix, local reads | 160,000 ",
-            "| puts, 24 in flight, local reads | 16,000 (4,000-28,000) | 3,200 (800-5,600) | 5.0 (5.0-5.0) |",
+            "| puts, 24 in flight | 4,000 (1,000-7,000) | 3,200 (800-5,600) | 1.25 (1.25-1.25) |",
             "| raft family, single entries | 28,000 | 48,000 | 45,000 |")
         .doesNotContain("at a client, local reads", "warm-up");
   }
@@ -115,11 +113,10 @@ final class PageTest {
         .map(cells -> String.join("; ", cells.subList(0, 3)) + "; " + cells.get(4))
         .containsExactly(
             "a row by its key, local reads; 160,000 a second; 20 (20-20); 0.3",
-            "YCSB B (95 % gets), 24 in flight, local reads; 16,000 a second; 5.0 (5.0-5.0); 0.3",
             "TATP mix (80 % reads), local reads; 160,000 a second; 20 (20-20); 0.3",
-            "puts, 192 in flight, local reads; 16,000 a second; 5.0 (5.0-5.0); 0.3",
-            "puts, 24 in flight, local reads; 16,000 a second; 5.0 (5.0-5.0); 0.3",
             "TPC-C mix, local reads; 160,000 a second; 20 (20-20); 0.3",
+            "jobs, 24 workers, local reads; 160,000 a second; 20 (20-20); 0.3",
+            "puts, 24 in flight; 4,000 a second; 1.25 (1.25-1.25); 0.3",
             "a row by its key; 4,000 a second; 0.50 (0.50-0.50); 0.3");
     assertThat(readme)
         .contains("28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 ");
@@ -128,10 +125,11 @@ final class PageTest {
   @Test
   void theLowestRatioMayBeThatOfATableWithoutResults() throws IOException {
     MarkedDocument page = new MarkedDocument(source.resolve(Page.FILE));
+    Files.delete(results.resolve("cold/compare.json"));
     page.fill(
-        "lists",
+        "cold",
         """
-        | ms for a call | Kvorum | PostgreSQL | ratio of the rates |
+        | calls a second | Kvorum | PostgreSQL | ratio of the rates |
         |---|---|---|---|
         | fast | 0.02 (0.02-0.03) | 22 (12-23) | 1,100 (378-1,200) |
         | slow | 59 (53-98) | 12 (12-22) | inconclusive: 0.21 (0.19-1.30) |
@@ -142,25 +140,21 @@ final class PageTest {
     Files.writeString(source.resolve(Page.FILE), page.toString());
 
     assertThat(write("README.md"))
-        .containsPattern("\\| slow \\| 59 ms \\| inconclusive: 0.21 .* \\| 0.2 \\|\n\n");
+        .containsPattern("\\| slow \\| 59 a second \\| inconclusive: 0.21 .* \\| 0.2 \\|\n\n");
   }
 
   @Test
-  void thePartsWithDelaysFillTheirBlocksAndLeaveTheOlderTables() throws IOException {
-    Files.delete(results.resolve("standard/compare.json"));
+  void aPartWithoutResultsKeepsItsFiguresAndItsCommit() throws IOException {
+    Files.delete(results.resolve("tables/compare.json"));
     Files.delete(results.resolve("apply/apply.json"));
-    for (PagePart part : List.of(PagePart.TABLES_STANDARD, PagePart.SYNC_MODES)) {
-      save(part, report(part, system -> system));
-    }
 
     command("--parts=tables-standard,sync-modes").write(results, ROOT, tree);
 
     MarkedDocument before = new MarkedDocument(ROOT.resolve(Page.FILE));
     MarkedDocument page = new MarkedDocument(tree.resolve(Page.FILE));
-    for (String older : List.of("standard", "tables", "lists", "apply")) {
+    for (String older : List.of("tables", "apply")) {
       assertThat(page.block(older)).isEqualTo(before.block(older));
     }
-    assertThat(tree.resolve("docs").resolve(Page.CHART)).doesNotExist();
     assertThat(PageTable.rows(page.block("tables-standard")))
         .allMatch(cells -> cells.get(3).equals("20 (20-20)"))
         .map(cells -> cells.get(0))
@@ -168,7 +162,8 @@ final class PageTest {
             "a row by its key, local reads",
             "TATP mix (80 % reads), local reads",
             "TPC-C mix, local reads",
-            "TPC-C mix at the leader, local reads");
+            "TPC-C mix at the leader, local reads",
+            "jobs, 24 workers, local reads");
     assertThat(page.block("sync-modes"))
         .contains(
             "| nosync | 5,000 (1,250-8,750) | 1.25 (1.25-1.25) | 16 (9-64) | 1,600 (914-6,400) |",
@@ -179,9 +174,12 @@ final class PageTest {
             "| TPC-C mix, local reads | 160,000 a second | 20 (20-20) | PostgreSQL, [with delays]",
             "is **1.25 (1.25-1.25)** in `nosync`, and **about equal: 1.00 (1.00-1.00)** in `nowal`")
         .doesNotContain("| TPC-C mix |");
-    assertThat(tree.resolve(MethodPage.FILE))
-        .content()
-        .contains("### The part `tables-standard`", "### The part `sync-modes`");
+  }
+
+  @Test
+  void aFolderWithoutResultsIsRefused() {
+    assertThatThrownBy(() -> command("--saved").write(tree, source, tree))
+        .hasMessageContaining("has no results");
   }
 
   @Test
@@ -205,39 +203,10 @@ final class PageTest {
     return result(system.system(), true, system.samples().stream().skip(1).toList(), null);
   }
 
-  @Test
-  void theMethodPageHasTheCommandTheWarmUpAndTheEarlierRelease() throws IOException {
-    assertThat(write(MethodPage.FILE))
-        .containsOnlyOnce("- `./kv bench page --minutes 45`, on commit abc1234.")
-        .containsOnlyOnce("Machine:")
-        .contains(
-            "| postgres | 84 | 20 | 0 of 42 | 0 | 0 |",
-            "- Note: kvorum, postgres had delays.",
-            "| TPC-C mix at a client | 2.0 (2.0-2.0) | 0.50 (0.50-0.50) |");
-  }
-
-  @Test
-  void theChartHasABarForEachRatioAndLossesPointLeft() throws Exception {
-    write(Page.FILE);
-    NodeList rectangles =
-        DocumentBuilderFactory.newInstance()
-            .newDocumentBuilder()
-            .parse(tree.resolve("docs").resolve(Page.CHART).toFile())
-            .getElementsByTagName("rect");
-
-    assertThat(rectangles.getLength()).as("with the background").isEqualTo(1 + 18);
-    assertThat(left(rectangles, 18)).isLessThan(left(rectangles, 1));
-  }
-
-  private static double left(NodeList rectangles, int index) {
-    return Double.parseDouble(
-        rectangles.item(index).getAttributes().getNamedItem("x").getNodeValue());
-  }
-
   @ParameterizedTest
   @CsvSource({"0.1, 0, 0", "0, 0.05, 0", "0, 0, 1"})
   void sixCleanRoundsGiveNoFigure(double compiled, double stolen, int errors) throws IOException {
-    LoadCase load = PageRow.TPCC.load();
+    LoadCase load = PageRow.TPCC_CLIENT.load();
     changeKvorum(
         true,
         samples -> {
@@ -245,12 +214,11 @@ final class PageTest {
           samples.add(sample(7, 1, errors, new Disturbance(load, 1, compiled, stolen)));
         });
 
-    assertThat(missing(false)).containsExactly(PageRow.TPCC.title());
+    assertThat(missing(false)).containsExactly(PageRow.TPCC_CLIENT.title());
     assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
     assertThat(tree.resolve(Page.FILE))
         .content()
-        .contains("| TPC-C mix | - | 8,000 (2,000-14,000) | - | - |");
-    assertThat(tree.resolve("README.md")).content().doesNotContain("| TPC-C mix |");
+        .contains("| TPC-C mix at a client | - | 8,000 (2,000-14,000) | - | - |");
     assertThat(missing(true)).as("of a draft").isEmpty();
   }
 
@@ -265,20 +233,19 @@ final class PageTest {
   void afterAnUnfinishedWarmUpOnlyTheCaseThatStillCompilesIsLeftOut() throws IOException {
     changeKvorum(false, PageTest::addLongCompilation);
 
-    assertThat(missing(false)).containsExactly(PageRow.TPCC.title());
+    assertThat(missing(false)).containsExactly(PageRow.TPCC_CLIENT.title());
   }
 
   @Test
   void stealCountsUnlessOneCaseCausesALittleInEveryAttempt() throws IOException {
-    changeKvorum(true, samples -> steal(samples, 0.07, PageRow.TPCC.load()::equals));
+    changeKvorum(true, samples -> steal(samples, 0.07, PageRow.TPCC_CLIENT.load()::equals));
     assertThat(write(Page.FILE)).contains(TPCC_ROW);
-    assertThat(tree.resolve(MethodPage.FILE)).content().contains("lost at least 7 %");
 
-    changeKvorum(true, samples -> steal(samples, 0.11, PageRow.TPCC.load()::equals));
-    assertThat(missing(false)).containsExactly(PageRow.TPCC.title());
+    changeKvorum(true, samples -> steal(samples, 0.11, PageRow.TPCC_CLIENT.load()::equals));
+    assertThat(missing(false)).containsExactly(PageRow.TPCC_CLIENT.title());
 
     changeKvorum(true, samples -> steal(samples, 0.07, load -> true));
-    assertThat(missing(false)).as("on a busy host").contains(PageRow.TPCC.title());
+    assertThat(missing(false)).as("on a busy host").contains(PageRow.TPCC_CLIENT.title());
   }
 
   private static void steal(List<Sample> samples, double share, Predicate<LoadCase> of) {
@@ -294,7 +261,7 @@ final class PageTest {
   }
 
   private static void addLongCompilation(List<Sample> samples) {
-    samples.add(sample(3, 0.001, 0, new Disturbance(PageRow.TPCC.load(), 1, 0.9, 0)));
+    samples.add(sample(3, 0.001, 0, new Disturbance(PageRow.TPCC_CLIENT.load(), 1, 0.9, 0)));
   }
 
   @Test
@@ -303,7 +270,7 @@ final class PageTest {
         PagePart.TABLES,
         report(PagePart.TABLES, system -> result(system.system(), true, system.samples(), null)));
 
-    assertThat(missing(false)).containsExactly(PageRow.TPCC.title(), PageRow.TPCC_CLIENT.title());
+    assertThat(missing(false)).containsExactly(PageRow.TPCC_CLIENT.title());
   }
 
   @Test
@@ -332,12 +299,9 @@ final class PageTest {
 
   @Test
   void theRealDocumentsHaveAllMarksAndNoTableByHand() throws IOException {
-    for (PagePart part : PagePart.INDEPENDENT) {
-      save(part, report(part, system -> system));
-    }
     Page.read(results, false).write(ROOT, tree);
 
-    assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW, "](" + Page.CHART + ")");
+    assertThat(tree.resolve(Page.FILE)).content().contains(TPCC_ROW);
     assertThat(unmarked(tree.resolve(Page.FILE))).doesNotContain("\n|---");
   }
 
@@ -347,39 +311,6 @@ final class PageTest {
 
     assertThat(new MarkedDocument(ROOT.resolve("README.md")).block("speed"))
         .isEqualToIgnoringWhitespace(headlines.table());
-  }
-
-  @Test
-  void thePageNeedsBothComparisonsButNotApply() throws IOException {
-    Files.delete(results.resolve("apply/apply.json"));
-    assertThat(write(Page.FILE)).contains(TPCC_ROW, "<!-- measured: apply -->\nold\n");
-
-    Files.delete(results.resolve("standard/compare.json"));
-    assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
-    command("--parts=tables").write(results, source, results.resolve("target"));
-    assertThat(results.resolve("target")).doesNotExist();
-  }
-
-  @Test
-  void theListsAndTheOtherComparisonsArePublishedWithoutEachOther() throws IOException {
-    Page others = Page.read(results, false);
-    others.write(source, source);
-    Files.delete(results.resolve("standard/compare.json"));
-    save(PagePart.LISTS, report(PagePart.LISTS, system -> system));
-
-    assertThat(write(Page.FILE))
-        .contains(TPCC_ROW, "| a first total | 0.50 (0.29-2.00) | 10 (6-40) | 20 (20-20) |");
-    String readme = write("README.md");
-    others.write(tree, tree);
-    assertThat(tree.resolve("README.md")).hasContent(readme);
-  }
-
-  @Test
-  void listsWithTooFewRoundsAreReported() throws IOException {
-    save(PagePart.LISTS, report(PagePart.LISTS, PageTest::withoutFirstSample));
-
-    assertThatThrownBy(() -> write(Page.FILE))
-        .hasMessageContainingAll("[\"a first total\"]", "--parts lists");
   }
 
   @Test
@@ -396,15 +327,15 @@ final class PageTest {
     changeKvorum(
         true,
         samples ->
-            samples.add(0, sample(1, 2.2, 0, new Disturbance(PageRow.TPCC.load(), 1, 0, 0))));
+            samples.add(
+                0, sample(1, 2.2, 0, new Disturbance(PageRow.TPCC_CLIENT.load(), 1, 0, 0))));
 
     assertThat(write(Page.FILE)).contains("| inconclusive: 0.50 (0.50-1.10) |");
-    assertThat(write("docs/" + Page.CHART)).containsOnlyOnce("inconclusive");
   }
 
   @Test
   void aMarkWithoutItsEndIsRefusedBeforeAnythingIsWritten() throws IOException {
-    Path broken = source.resolve(MethodPage.FILE);
+    Path broken = source.resolve(Page.FILE);
     Files.writeString(broken, Files.readString(broken).replaceFirst("<!-- end -->", ""));
 
     assertThatThrownBy(() -> write(Page.FILE)).isInstanceOf(BenchmarkFailedException.class);
@@ -414,7 +345,7 @@ final class PageTest {
   @Test
   void theCommandsKnowTheOptionsOfEachPart() {
     for (PagePart part : PagePart.values()) {
-      for (String option : List.of("--earlier=jars", "--trial")) {
+      for (String option : List.of("--rounds=9", "--trial")) {
         String[] options = command(option).options(part, results).toArray(String[]::new);
         assertThat(new CommandLine(part.command(60)).parseArgs(options).unmatched()).isEmpty();
       }
@@ -423,9 +354,7 @@ final class PageTest {
 
   @Test
   void eachPartHasItsOwnLengthsUnlessTheyAreGiven() {
-    String[] given = {
-      "--rounds=2", "--seconds=12", "--warmup-limit=150", "--steal-retries=3", "--earlier=jars"
-    };
+    String[] given = {"--rounds=2", "--seconds=12", "--warmup-limit=150", "--steal-retries=3"};
 
     assertThat(command(given).options(PagePart.TABLES, results)).contains(given);
     assertThat(command().options(PagePart.TABLES, results)).contains("--rounds=7", "--seconds=3");
@@ -433,17 +362,12 @@ final class PageTest {
 
   @Test
   void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
-    PageCommand command = command("--minutes=70");
+    PageCommand command = command("--minutes=46");
 
-    assertThat(command.limitSeconds(List.of(PagePart.values()), 0)).isEqualTo(15 * 60);
-    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(59 * 60);
+    assertThat(command.limitSeconds(List.of(PagePart.values()), 0))
+        .isCloseTo(12 * 60, within(0.001));
+    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(35 * 60);
     assertThat(command().limitSeconds(List.of(PagePart.values()), 0)).isInfinite();
-  }
-
-  @Test
-  void thePublishedCommandHasAllOptionsAndNoPath() {
-    assertThat(command("--parts=tables,apply", "--trial", "--earlier=/a/b", "--rounds=9").command())
-        .isEqualTo("./kv bench page --parts tables,apply --trial --earlier DIR --rounds 9");
   }
 
   @ParameterizedTest
@@ -475,9 +399,7 @@ final class PageTest {
   private void save(PagePart part, Object content) throws IOException {
     Path folder = Files.createDirectories(results.resolve(part.toString()));
     Json.write(folder.resolve(part.resultsFile()), content);
-    Json.write(
-        folder.resolve(PageResults.Origin.FILE),
-        new PageResults.Origin("abc1234", "./kv bench page --minutes 45", "0.3"));
+    Json.write(folder.resolve(PageResults.Origin.FILE), new PageResults.Origin("abc1234", "0.3"));
   }
 
   private void changeKvorum(boolean warm, Consumer<List<Sample>> change) throws IOException {
@@ -493,10 +415,6 @@ final class PageTest {
   }
 
   private static CompareReport report(PagePart part, UnaryOperator<SystemResult> change) {
-    List<PeerSystem> systems = new ArrayList<>(part.systems());
-    if (part == PagePart.TABLES) {
-      systems.add(PeerSystem.EARLIER_SYNC);
-    }
     return new CompareReport(
         new Machine("2026-11-25T10:00:00Z", 2, 24, "Linux", "JDK", 121),
         3,
@@ -511,13 +429,13 @@ final class PageTest {
         part.cases().all(),
         part.cases().brief(),
         "",
-        systems.stream().map(system -> result(part, system)).map(change).toList(),
+        part.systems().stream().map(system -> result(part, system)).map(change).toList(),
         List.of("kvorum had delays", "postgres had delays"));
   }
 
   private static SystemResult result(PagePart part, PeerSystem system) {
     List<Sample> samples = new ArrayList<>();
-    for (LoadCase load : part.cases().of(system)) {
+    for (LoadCase load : part.cases().all()) {
       for (int round = 1; round <= 7; round++) {
         double speed = round * SPEEDS.getOrDefault(system, 1.0);
         samples.add(sample(round, speed, 0, new Disturbance(load, 1, 0.01, 0)));

@@ -28,7 +28,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The promises of {@code docs/reference/clocks.md}, on hosts that sleep and clocks that jump. */
+/** The promises of {@code docs/guide/failures.md}, on hosts that sleep and clocks that jump. */
 @Tag("slow")
 final class ClocksTest {
 

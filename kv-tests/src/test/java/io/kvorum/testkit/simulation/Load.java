@@ -322,7 +322,7 @@ final class Load {
     return mayLoseOldVersions || limits.retention().toNanos() < kernel.nanos();
   }
 
-  /** Whether one of the exceptions in {@code clocks.md} applies to the locks of this lease. */
+  /** Whether one of the exceptions in {@code failures.md} applies to the locks of this lease. */
   boolean isExposedToSteps(Lease lease) {
     return exposedLeases.contains(lease) || maySplitAnywhere;
   }

@@ -13,7 +13,7 @@ import io.kvorum.api.internal.ListingReads.Spread;
 
 /**
  * How a listing finds a total, an offset or its groups, from the cheapest path to the dearest. The
- * table "Counts" in docs/reference/listings.md describes {@link #of} for users.
+ * table "Counts" in docs/guide/tables.md describes {@link #of} for users.
  */
 enum AccessPath {
   /** The store counts next to the data, and remembers the result. */

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The choice of a listing's path, and the table of the reference that describes it. */
+/** The choice of a listing's path, and the table of the manual that describes it. */
 class AccessPathTest {
   record Key(String name, int number) {}
 
@@ -58,9 +58,9 @@ class AccessPathTest {
           "lowest value", new Case(MAP.under(new Object[] {""}), Report.BEST));
 
   @Test
-  void eachRowOfTheReferenceHolds() throws IOException {
+  void eachRowOfTheManualHolds() throws IOException {
     List<String[]> rows =
-        Files.readAllLines(Path.of("../docs/reference/listings.md")).stream()
+        Files.readAllLines(Path.of("../docs/guide/tables.md")).stream()
             .dropWhile(line -> !line.startsWith("| case | reads the rows"))
             .skip(2)
             .takeWhile(line -> line.startsWith("|"))
