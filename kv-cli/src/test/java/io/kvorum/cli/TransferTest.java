@@ -197,7 +197,7 @@ class TransferTest {
 
   private static Path copy(Path data) {
     try (KvNode node = KvNode.open(data)) {
-      node.awaitLeader(Duration.ofSeconds(30));
+      node.kv().delete(ANY); // a write waits until the new group has its feature level
       return data;
     }
   }
