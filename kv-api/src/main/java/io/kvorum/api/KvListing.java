@@ -206,8 +206,9 @@ public final class KvListing<T> {
 
   /**
    * Reads through a transaction. The listing sees the transaction's writes, and the commit checks
-   * the keys and gaps that were fetched. A stream fetches all its items when it starts, so it does
-   * not show later writes; use {@link #page} for the first few items or for a long listing.
+   * the keys and gaps that were fetched. A stream by key reads ahead in growing batches, and does
+   * not show later writes. If the body writes ahead of it, it fetches the rest of its range at
+   * once. Use {@link #page} to fetch only the first few items, or for a long listing.
    *
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
