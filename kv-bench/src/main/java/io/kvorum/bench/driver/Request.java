@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One request of a workload. */
-sealed interface Request {
+interface Request {
 
   /** Sends the request to the system. */
   CompletableFuture<?> send(Target target);
@@ -38,38 +38,10 @@ sealed interface Request {
     }
   }
 
-  record Add(String counter) implements Request {
-    @Override
-    public CompletableFuture<?> send(Target target) {
-      return target.add(counter);
-    }
-  }
-
-  record Merge(String key) implements Request {
-    @Override
-    public CompletableFuture<?> send(Target target) {
-      return target.merge(key);
-    }
-  }
-
   record Transfer(long from, long to, int waitMillis) implements Request {
     @Override
     public CompletableFuture<?> send(Target target) {
       return target.transfer(from, to, waitMillis);
-    }
-  }
-
-  record Lock(String name) implements Request {
-    @Override
-    public CompletableFuture<?> send(Target target) {
-      return target.lockAndRelease(name);
-    }
-  }
-
-  record InsertRow() implements Request {
-    @Override
-    public CompletableFuture<?> send(Target target) {
-      return target.insertRow();
     }
   }
 

@@ -41,11 +41,11 @@ final class Requests {
       case YCSB_E -> isBelow(95) ? shortScan() : new Request.Put(keys.fresh(), value());
       case YCSB_F -> readOr(50, () -> new Request.ReadThenWrite(popular(), value()));
       case HOT_PUT -> new Request.Put(KeySpace.key(0), value());
-      case COUNTER -> new Request.Add("added");
-      case MERGE -> new Request.Merge("increased");
-      case LOCK -> new Request.Lock("contended");
-      case MANY_LOCKS -> new Request.Lock("any-" + random.nextInt(keys.loaded()));
-      case TABLE_INSERT -> new Request.InsertRow();
+      case COUNTER -> target -> target.add("added");
+      case MERGE -> target -> target.merge("increased");
+      case LOCK -> lock("contended");
+      case MANY_LOCKS -> lock("any-" + random.nextInt(keys.loaded()));
+      case TABLE_INSERT -> Target::insertRow;
       case TABLE_LOOKUP -> new Request.LookUpRow(random.nextInt(keys.loaded()));
       case TRANSFER_2 -> transfer(2, 0);
       case TRANSFER_6 -> transfer(6, 0);
@@ -65,6 +65,10 @@ final class Requests {
 
   private Request update() {
     return new Request.Put(popular(), value());
+  }
+
+  private static Request lock(String name) {
+    return target -> target.lockAndRelease(name);
   }
 
   private Request transfer(int accounts, int waitMillis) {
