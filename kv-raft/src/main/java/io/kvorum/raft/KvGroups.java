@@ -432,6 +432,8 @@ public final class KvGroups {
    * <p>Groups without routes are included. Groups of one member that several nodes keep under the
    * same name are left out, like node-local stores; the log and {@code kv check} list them.
    *
+   * <p>An interrupted call stops writing to the folder before it throws.
+   *
    * @return the time of the restore point
    * @throws io.kvorum.api.StoreLockedException if the folder is in use
    * @throws KvException if it cannot be written, or a group is unavailable
