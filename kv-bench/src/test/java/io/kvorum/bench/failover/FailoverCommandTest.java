@@ -35,7 +35,7 @@ final class FailoverCommandTest {
   @CsvSource({
     "--rate=0, '--rate is 0; it must be between 1 and 100000'",
     "--rounds=0, '--rounds is 0; it must be between 1 and 1000'",
-    "--earlier=src, is not a folder that contains a kv-raft jar"
+    "--earlier=src, is not a folder that contains the jars of kv-raft and kv-records"
   })
   void soIsABadRollingRestart(String option, String sentence) {
     StringWriter err = new StringWriter();
