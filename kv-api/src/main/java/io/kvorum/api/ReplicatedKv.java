@@ -200,15 +200,15 @@ public interface ReplicatedKv {
   /**
    * Runs a serializable transaction. The body reads one snapshot, and its writes are committed only
    * if nothing that it has read has changed since. On a conflict the body runs again on a newer
-   * snapshot, after a short random pause, until this call's timeout. So the body must change
-   * nothing except through its {@link Transaction}. The body does not run again once the outcome of
-   * a commit is unknown.
+   * snapshot, until this call's timeout. So the body must change nothing except through its {@link
+   * Transaction}. The body does not run again once the outcome of a commit is unknown.
    *
-   * <p>Transactions on a contended key take turns. A body may then read writes of earlier turns
-   * that are still being committed. The body's result or exception counts only if those writes
-   * commit; otherwise the body runs again. A transaction that keeps losing reserves its keys and
-   * ranges, and younger transactions wait until it has committed. Plain writes and updates never
-   * wait for it.
+   * <p>While transactions conflict, any run of a body may read writes that are still being
+   * committed. Its result or exception counts only if it commits on top of those writes; otherwise
+   * the body runs again. A call that has lost waits for a turn on its keys, or fails with {@link
+   * OverloadedException} if as many calls wait as {@code maxInFlight} allows. A call that keeps
+   * losing reserves its keys and ranges. Younger transactions then wait until it has committed, and
+   * plain writes wait for about two of its runs.
    *
    * <p>In the body, write to this store through the {@link Transaction} only. Any other write to
    * this store, or a transaction in a transaction, throws {@link IllegalStateException}. Stores of

@@ -223,6 +223,7 @@ public final class KvStateMachine extends BaseStateMachine {
     note(
         new LogPosition(entry.getTerm(), entry.getIndex()),
         entry.getStateMachineLogEntry().getLogData());
+    listener.appended(entry.getIndex(), entry.getStateMachineLogEntry().getLogData());
     return super.startTransaction(entry, role);
   }
 
@@ -548,6 +549,7 @@ public final class KvStateMachine extends BaseStateMachine {
     @Override
     public void carriedOut(long index, Command command, List<Outcome> outcomes) {
       unapplied.carriedOut(index, command, outcomes);
+      listener.carriedOut(index, command, outcomes);
     }
 
     @Override

@@ -6,7 +6,9 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Outcome;
 import java.util.List;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * The events that a state machine reports to its replica. No method may block; an exception from
@@ -39,6 +41,12 @@ public interface ReplicaListener {
 
   /** This replica leads, and is about to put a command into the log. Called by any thread. */
   default void proposed(Command command) {}
+
+  /** A follower has appended an entry, or reads one from its log. */
+  default void appended(long index, ByteString logData) {}
+
+  /** A command has its outcomes, which can be read after the next {@link #applied}. */
+  default void carriedOut(long index, Command command, List<Outcome> outcomes) {}
 
   /** An fsync of the Raft log took the given time. Called by the log's writer. */
   default void logFsynced(long nanos) {}

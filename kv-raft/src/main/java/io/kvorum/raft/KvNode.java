@@ -754,7 +754,8 @@ public final class KvNode implements AutoCloseable {
      * Sets how many writes, and how many bytes of them, may be in flight on this node; 4,096 and 64
      * MiB by default. Further writes are refused with OverloadedException. The groups of a node
      * share both limits, but each group may always have one write in flight, and may always use
-     * 1/32 of each limit.
+     * 1/32 of each limit. The same limits bound the transactions that wait for a contended key,
+     * which are counted apart.
      */
     Builder maxInFlight(int requests, long bytes);
 

@@ -93,9 +93,8 @@ final class MonitorRules {
           "Backlog.flush",
           "FlushAlarms.awaitDue",
           "Watchdog.awaitRound",
-          // These complete a future that has no dependents yet.
-          "KeyWaitCoordinator.enqueue",
-          "KeyWaitQueue.join",
+          // This completes a future that has no dependents yet.
+
           "LogFsyncs.truncate");
 
   @ArchTest

@@ -2,6 +2,7 @@
 package io.kvorum.fsm.interpret;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Request;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. The replicated record of a reservation is small: it joins many keys into
- * ranges, and cuts long keys to a prefix. The leader sees each request before the log does, so it can
+ * ranges, cuts long keys to a prefix, and includes the counters that the call only adds to. The leader sees each request before the log does, so it can
  * remember the exact keys. It gives the oldest possible priority to a transaction that touches none
  * of them. That decision is part of the log entry, so replicas of every release apply it alike.
  *
@@ -126,7 +127,8 @@ public final class ReservationBypass {
     void add(TransactionRequest run, long hint) {
       Reservations.writtenKeys(run).forEach(written::add);
       for (byte[] key :
-          Stream.concat(Reservations.writtenKeys(run), run.readKeys().stream()).toList()) {
+          Stream.concat(run.mutations().stream().map(Mutation::key), run.readKeys().stream())
+              .toList()) {
         if (keys.add(key)) {
           widenAround(key);
         }
@@ -141,6 +143,7 @@ public final class ReservationBypass {
       recorded = ReservedRange.covering(wanted, InterpreterLimits.RESERVED_RANGES);
       isApproximated |=
           recorded.size() < wanted.size()
+              || !keys.containsAll(written)
               || keys.stream().anyMatch(key -> key.length > InterpreterLimits.RESERVED_KEY_BYTES);
       renewedAt = hint;
       millis = Reservations.millisAfterConflict(millis, run, Math.max(hint, run.startTs()));
@@ -163,7 +166,8 @@ public final class ReservationBypass {
     }
 
     boolean blocks(TransactionRequest younger, boolean takesLocks) {
-      return Reservations.writtenKeys(younger).anyMatch(this::covers)
+      return Reservations.writtenKeys(younger)
+              .anyMatch(key -> covers(key) || (takesLocks && written.contains(key)))
           || (takesLocks && writesWhatIsReadBy(younger));
     }
 

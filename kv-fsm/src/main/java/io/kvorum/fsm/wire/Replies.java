@@ -52,7 +52,7 @@ public final class Replies {
               + VERSION,
           null);
     }
-    if (proto.getTerm() < 0 || proto.getIndex() < 0) {
+    if (proto.getTerm() < 0 || proto.getIndex() < (proto.getTerm() == 0 ? -1 : 0)) {
       throw new MalformedCommandException("malformed reply: it has a negative log position", null);
     }
     List<Outcome> outcomes = new ArrayList<>(proto.getOutcomesCount());

@@ -223,6 +223,7 @@ final class DiagnosisTest {
       Function<Transaction, Integer> body =
           tx -> {
             tx.get(bytes("sum"));
+            LockSupport.parkNanos(5_000_000); // so that the bodies overlap
             tx.put(bytes("sum"), bytes("1"));
             return reruns.incrementAndGet();
           };

@@ -385,6 +385,7 @@ final class HotKeyTest {
           tx -> {
             runs.incrementAndGet();
             long next = increment(tx, key);
+            LockSupport.parkNanos(next == 1 ? 5_000_000 : 0); // so that both find no value
             tx.onCommit(
                 commit -> entriesApart.addAndGet((next == 1 ? -1 : 1) * commit.position().index()));
             return next;
@@ -438,16 +439,15 @@ final class HotKeyTest {
   void aReadAtTheTimestampOfABodyAgreesWithIt(boolean sharded) {
     byte[] key = bytes("a/dated");
     ReplicatedKv kv = stores(sharded).get(0);
-    AtomicInteger runs = new AtomicInteger();
-    // A call whose last run has asked for its timestamp takes no pending writes, so only some ask.
     List<List<Long>> seen =
         race(
             sharded,
             false,
-            tx ->
-                List.of(
-                    increment(tx, key) - 1,
-                    runs.incrementAndGet() % 3 == 0 ? tx.readTimestamp() : 0));
+            tx -> {
+              long found = increment(tx, key) - 1;
+              return List.of(found, found % 3 == 0 ? tx.readTimestamp() : 0);
+            });
+
     List<List<Long>> dated = seen.stream().filter(one -> one.get(1) != 0).toList();
     assertThat(dated).isNotEmpty();
     for (List<Long> one : dated) {

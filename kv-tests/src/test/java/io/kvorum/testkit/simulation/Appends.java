@@ -15,13 +15,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans inside and outside the pending writes of a turn. A transaction scans one of a few streams
- * for its version, and writes the next version under any key of that stream. Most also take an
- * offset from one counter, so they share turns. The others change a stream behind the back of a
- * turn. If a commit fails to check its range, two transactions write the same version.
+ * Scans inside and outside pending writes. A transaction scans one of a few streams for its
+ * version, and writes the next version under any key of that stream. Most also take an offset from
+ * one counter, so they share turns. The others change a stream without a turn. If a commit fails to
+ * check its range, two transactions write the same version.
  *
- * <p>A call takes no pending writes that its last run has scanned. So some calls choose another
- * stream in each run, and their scans meet such writes.
+ * <p>A call sees no pending writes once a run has scanned one. So some calls choose another stream
+ * in each run, and their scans meet such writes.
  */
 final class Appends implements Workload {
 
@@ -105,7 +105,7 @@ final class Appends implements Workload {
     tx.put(
         Latin.bytes("append/" + stream + "/" + random.nextInt(KEYS)),
         Codec.int64().encode(version));
-    // Unless the body reads the count, the log adds to it, and a turn hands on only its key.
+    // Unless the body reads the count, the log adds to it.
     byte[] count = Latin.bytes("append/count" + stream);
     tx.update(Update.add(count, 1));
     return new Appended(

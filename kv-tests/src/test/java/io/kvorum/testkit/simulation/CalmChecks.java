@@ -99,7 +99,7 @@ final class CalmChecks {
     slowTransactions--;
   }
 
-  /* In transactions, because plain writes ignore reservations. */
+  /* In transactions, because a reservation only delays plain writes. */
   private void writeQuickly(Session session, long longestPause) {
     while (slowTransactions > 0) {
       byte[] key = HOT.get(load.random.nextInt(HOT.size()));

@@ -76,14 +76,14 @@ record Limits(
           "LeaseBatch.MAX_STEPS in LogChannel",
           "Snapshots.MAX_RANGES",
           "BlobWrite.REFERRED_AT_ONCE",
+          "turns.Tail.MAX_REQUESTS",
           "DueRecords.AT_ONCE");
 
   /** The bounds of a transaction's shortcuts, each with a tiny value. A bound of 0 means off. */
   private static final List<Map.Entry<String, Integer>> SHORTCUTS =
       List.of(
           Map.entry("SnapshotCache.MAX_BYTES", 1_000),
-          Map.entry("SnapshotCache.MAX_EXPECTED_BYTES", 1_000),
-          Map.entry("EarlyConflicts.MAX_MILLIS", 3));
+          Map.entry("SnapshotCache.MAX_EXPECTED_BYTES", 1_000));
 
   static Limits draw(Random random) {
     int electionMin = oneOf(random, 400, 600, 600);

@@ -25,7 +25,10 @@ final class RarePaths {
             "a replica catches up before it votes", "EligibilityCheck.beginToLearn")
         .forEach((what, method) -> kernel.countCalls("rare: " + what, method));
     kernel.countCalls("rare: a holder of a read lease holds up writes", "read.HolderDelays.lapse");
-    kernel.countCalls("rare: a scan meets the writes of a turn", "LastWrites.passPending");
+    kernel.countCalls("rare: a scan meets pending writes", "LastWrites.passPending");
+    kernel.countCalls("rare: a run assumes a pending write", "OpenTransaction.assume");
+    kernel.countCalls("rare: a run on pending writes is dropped", "TransactionCall.dropped");
+    kernel.countCalls("rare: a request is refused before the log", "Submission.keptOut");
     kernel.expect("rare: a log is truncated");
     kernel.expect("rare: the watermark overtakes a watch");
     kernel.expect("rare: a file cannot be written");

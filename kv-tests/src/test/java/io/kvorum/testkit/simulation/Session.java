@@ -161,7 +161,7 @@ final class Session {
     return isQuietSince(began) && !losses.isExcused(meetsPlainWrites);
   }
 
-  /** Plain writes pass every reservation, so this action's transactions may keep losing. */
+  /** A reservation delays plain writes only once, so this action's transactions may keep losing. */
   void meetPlainWrites() {
     meetsPlainWrites = true;
   }

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Knows when a transaction may keep losing without any fault: against plain writes, which pass
- * every reservation.
+ * Knows when a transaction may keep losing without any fault: against plain writes, which a
+ * reservation delays only once.
  *
  * <p>A transaction belongs to the call in whose thread it began, and its losses excuse only that
  * call. A transaction that began in another thread, such as after a change of routes, may serve any

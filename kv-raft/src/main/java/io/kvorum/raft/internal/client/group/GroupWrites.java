@@ -17,7 +17,9 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.raft.KnownLevel;
-import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.Standing;
+import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;
@@ -49,7 +51,6 @@ public final class GroupWrites {
   private final Lifecycle lifecycle;
   private final AtomicLong lastOwnCommitTs = new AtomicLong();
   private final BlobReplicator blobs;
-  private final CommitsInFlight inFlight = new CommitsInFlight();
 
   /**
    * @param now the approximate timestamp of a commit made now
@@ -217,12 +218,12 @@ public final class GroupWrites {
   }
 
   /**
-   * The newest commit of a plain write or a transaction that was submitted here; 0: none. For a
-   * follower's transaction that is about to wait for it.
+   * The newest commit of a plain write or a transaction that was submitted here; 0: none, or the
+   * tail shows it. For a follower's transaction that is about to wait for it.
    */
   long ownCommitToAwait() {
     submitter.awaitsOwnCommits();
-    return lastOwnCommitTs.get();
+    return arbiter().tail().isWhole() ? 0 : lastOwnCommitTs.get();
   }
 
   /**
@@ -273,13 +274,14 @@ public final class GroupWrites {
     return submitter.throttle();
   }
 
-  /** The turns of this node's transactions in the group. */
-  public KeyWaitQueue turns() {
-    return submitter.turns();
+  public Arbiter arbiter() {
+    return submitter.arbiter();
   }
 
-  public CommitsInFlight inFlight() {
-    return inFlight;
+  /** See {@link Submitter#awaitTurn}. */
+  public Turns.Turn awaitTurn(
+      List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
+    return submitter.awaitTurn(keys, standing, deadline, before);
   }
 
   public Scheduler scheduler() {

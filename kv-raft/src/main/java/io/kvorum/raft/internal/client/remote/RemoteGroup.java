@@ -335,13 +335,22 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
       if (request instanceof PeerRequest.Submit one) {
         return submit(
             peer,
-            new PeerRequest.Submit(one.command(), one.timeoutMillis(), leaderCache.isContact(peer)),
+            new PeerRequest.Submit(
+                one.command(),
+                one.timeoutMillis(),
+                leaderCache.isContact(peer),
+                "",
+                one.firstSendBy()),
             1);
       } else if (request instanceof PeerRequest.SubmitAll all) {
         return submit(
             peer,
             new PeerRequest.SubmitAll(
-                all.commands(), all.timeoutMillis(), leaderCache.isContact(peer)),
+                all.commands(),
+                all.timeoutMillis(),
+                leaderCache.isContact(peer),
+                "",
+                all.firstSendBy()),
             all.commands().size());
       }
       return links.ask(peer, request);

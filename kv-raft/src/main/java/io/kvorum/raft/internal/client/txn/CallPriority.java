@@ -7,7 +7,6 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
@@ -20,17 +19,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Turns order the calls on one key or one scan, and cost no entry. They do not
- * help a call that loses on one key after the other, or meets the shared locks of ever new readers.
- * So a call that has lost a few runs reserves its keys in each group, and then waits only for older
- * calls and for the locks that exist already. Such a call takes no turn: the holder of the turn
- * would wait for it.
+ * Implementation notes. Turns cost no entry, but do not help a call that loses on one key after the
+ * other, meets the shared locks of ever new readers, or loses to plain writes. So a call that keeps
+ * losing in its turns reserves its keys in each group, and then waits only for older calls and for
+ * the locks that exist already.
  *
  * A refusal by a reservation is no loss. Only the older calls can cause it, which end, and if it
  * counted, each call that reserves would make further calls reserve.
  *
- * Plain writes pass every reservation. A call that keeps losing to them would block younger
- * transactions until its deadline, so it gives its reservation back and asks again later.
+ * Some writes pass a reservation, such as prefix deletes. A call that keeps losing to them would
+ * block younger transactions until its deadline, so it gives its reservation back and asks again
+ * later.
  *
  * The age is a timestamp of the groups, so the clock of the caller's host does not count.
  */
@@ -65,6 +64,7 @@ public final class CallPriority {
 
   private @Nullable TransactionId holder; // of the lock that was met last
   private long holderMetNanos;
+  private @Nullable TransactionId refusedBy;
 
   public CallPriority(Scheduler scheduler) {
     this.scheduler = scheduler;
@@ -92,28 +92,37 @@ public final class CallPriority {
     return new Priority(since, reserves());
   }
 
-  /** Counts the outcome of a run with these parts. */
-  public void ended(Collection<TransactionRequest> parts, Outcome outcome) {
-    if (shouldRelease(parts, outcome)) {
+  /** Counts a lost run of a call that is starving. */
+  synchronized void lost() {
+    losses++;
+  }
+
+  /** The call gets no turn in time, so its next run reserves. */
+  synchronized void reserve() {
+    losses = Math.max(losses, lossesToReserve);
+  }
+
+  /** The holder of the lock, reservation or claim that has refused the last run; null: none. */
+  synchronized @Nullable TransactionId refusedBy() {
+    return refusedBy;
+  }
+
+  /** Notes the outcome of a run. */
+  public void ended(Outcome outcome) {
+    if (shouldRelease(outcome)) {
       release();
     }
   }
 
-  private synchronized boolean shouldRelease(
-      Collection<TransactionRequest> parts, Outcome outcome) {
+  private synchronized boolean shouldRelease(Outcome outcome) {
+    refusedBy = outcome instanceof Outcome.Locked locked ? locked.holder() : null;
     if (outcome instanceof Outcome.Locked locked) {
       reservedLosses = 0; // the next conflict is with that transaction
       return !Priority.isReservation(locked.holder()) && isStuckBehind(locked.holder());
     }
-    // A run on top of pending writes loses with the caller before it, and is the next caller
-    // anyway.
-    if (outcome instanceof Outcome.Conflict
-        && parts.stream().allMatch(part -> part.assumed().isEmpty())) {
-      if (reserves() && isReservedInVain()) {
-        lossesToReserve *= 2;
-        return true;
-      }
-      losses++;
+    if (outcome instanceof Outcome.Conflict && reserves() && isReservedInVain()) {
+      lossesToReserve *= 2;
+      return true;
     }
     return false;
   }
@@ -145,7 +154,7 @@ public final class CallPriority {
     reserved.remove(group.number());
   }
 
-  /** See {@link Committer#reserves}. */
+  /** Whether the groups keep the keys of this call from younger transactions. */
   public synchronized boolean reserves() {
     return losses >= lossesToReserve;
   }

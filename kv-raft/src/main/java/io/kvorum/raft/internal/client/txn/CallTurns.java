@@ -2,110 +2,72 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KvException;
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
-import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
-import io.kvorum.raft.internal.group.turns.TurnWrites;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.PendingRequest;
+import io.kvorum.raft.internal.group.turns.Standing;
+import io.kvorum.raft.internal.group.turns.Tail;
+import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/*
- * Implementation notes. A run on top of pending writes begins at the snapshot of the callers before
- * it, and sees their writes over that snapshot. So its state is one that a serial order gives. The
- * pending writes that it has read or replaced travel as assumed writes; the log checks all its other
- * keys and ranges against the snapshot. Such a run counts only if it commits: any other result or
- * exception is dropped, and the body runs again on committed state.
- *
- * A run over several groups hands its writes on when it is decided. The next prepare then travels
- * right behind the commit that frees the locks. A call over several groups that has read nothing
- * gets no pending writes, because the log checks no versions for it.
+/**
+ * Where and when the runs of one call of transact begin, see {@link Turns}. A waiting call keeps no
+ * value of its runs. Used by one thread at a time.
  */
-
-/** The turns of one call of transact, see {@link KeyWaitQueue}. Used by one thread at a time. */
 final class CallTurns<S, V extends TransactionAttempt> {
 
+  private static final int MAX_KEYS = 64;
+
+  /** The longest wait for pending writes. They may be stuck in a group without a leader. */
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private final TransactionBackend<S, V> backend;
+  private final CallPriority priority;
   private final Deadline deadline;
-  private final long since;
 
-  /* Null while the current run has not waited for a turn. */
-  private volatile @Nullable Queued queued;
+  private volatile Turns.@Nullable Turn turn; // the last one
   private volatile boolean isGivenUp;
-  private @Nullable TurnWrites pending;
-  private boolean takesPending = true;
-  private boolean isTooSlow;
-  private byte @Nullable [] lastConflict;
+  private Standing standing = Standing.FRESH;
+  private List<ByteString> lostOn = List.of(); // the newest first
+  private boolean seesTail = true;
+  private long chainedTs;
 
-  /* The parts of the last two runs whose bodies have returned. */
-  private Map<GroupWrites, Footprint> latest = Map.of();
-  private Map<GroupWrites, Footprint> previous = Map.of();
-
-  /** A key that both of them write, and that others have changed between them. */
-  private byte @Nullable [] sharedKey;
-
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Queued(GroupWrites group, byte[] key, KeyWaitQueue.Waiter place) {}
-
-  CallTurns(TransactionBackend<S, V> backend, Deadline deadline) {
+  CallTurns(TransactionBackend<S, V> backend, CallPriority priority, Deadline deadline) {
     this.backend = backend;
+    this.priority = priority;
     this.deadline = deadline;
-    this.since = deadline.ticker().nanos();
   }
 
-  /** A body that takes longer than a turn would hold up other callers, and gain nothing. */
-  void bodyTook(long nanos) {
-    isTooSlow = nanos >= KeyWaitQueue.MAX_NANOS;
+  /** Whether the next run is to see pending writes. Those that a reservation delays come later. */
+  boolean seesTail() {
+    return seesTail && !priority.reserves();
   }
 
-  /** The body of a run has returned, and the run has not ended yet. */
-  void bodyReturned(V run) {
-    Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
-    previous = latest;
-    latest = new LinkedHashMap<>();
-    parts.forEach((group, part) -> latest.put(group, part.footprint()));
-    sharedKey = null;
-    for (Map.Entry<GroupWrites, Footprint> part : previous.entrySet()) {
-      OpenTransaction now = parts.get(part.getKey());
-      for (byte[] key : part.getValue().writtenKeys()) {
-        if (now != null
-            && now.writtenKeys().contains(key)
-            && now.hasReadNewer(key, part.getValue().snapshotTs())) {
-          sharedKey = key;
-          return;
-        }
-      }
-    }
+  /** A run has depended on pending writes in vain, so all further runs read committed state. */
+  void avoidTail() {
+    seesTail = false;
   }
 
-  /** The key on which a run should wait for a turn instead of committing; null: none. */
-  byte @Nullable [] contendedKey(V run) {
-    if (queued != null || isTooSlow) {
-      return null;
-    }
-    for (Map.Entry<GroupWrites, OpenTransaction> part : backend.parts(run).entrySet()) {
-      KeyWaitQueue turns = part.getKey().turns();
-      if (!turns.isQuiet()) {
-        for (KeyRange scan : part.getValue().scans()) {
-          if (turns.isContended(keyOf(scan))) {
-            return keyOf(scan);
-          }
-        }
-        for (byte[] key : part.getValue().writtenKeys()) {
-          if (turns.isContended(key)) {
-            return steady(key);
-          }
+  /** A key that the run must leave to the turn of another call; null if it may be submitted. */
+  byte @Nullable [] keptFrom(Map<GroupWrites, OpenTransaction> parts) {
+    for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
+      Turns turns = part.getKey().arbiter().turns();
+      if (!turns.isQuiet() && !priority.reserves()) {
+        ByteString key = turns.keptFrom(turn, part.getValue().turnKeys());
+        if (key != null) {
+          return key.toByteArray();
         }
       }
     }
@@ -113,231 +75,148 @@ final class CallTurns<S, V extends TransactionAttempt> {
   }
 
   /**
-   * The key on which to wait for a turn after a conflict. If the conflict moves within a scan, as
-   * the head of a queue does, the calls meet on the start of that scan. If it moves with the value
-   * of another key, as the next entry of a log does with its counter, they meet on that other key.
-   */
-  byte[] keyAfter(byte[] conflict, V run) {
-    boolean hasMoved = lastConflict != null && !Arrays.equals(lastConflict, conflict);
-    lastConflict = conflict;
-    for (Map.Entry<GroupWrites, OpenTransaction> part : backend.parts(run).entrySet()) {
-      for (KeyRange scan : part.getValue().scans()) {
-        if (scan.contains(conflict)
-            && (hasMoved || part.getKey().turns().isContended(keyOf(scan)))) {
-          return keyOf(scan);
-        }
-      }
-    }
-    return previous.isEmpty() ? likelyCause(conflict) : steady(conflict);
-  }
-
-  /*
-   * One run cannot tell whether a key moves. But a burst of calls would all queue in vain on the
-   * same entry of a log, so guess: a key that was written unread follows from the only one that was
-   * read and written. A wrong guess costs one run, and none once others wait for the key.
-   */
-  private byte[] likelyCause(byte[] conflict) {
-    List<byte[]> rewritten = new ArrayList<>();
-    for (Map.Entry<GroupWrites, Footprint> part : latest.entrySet()) {
-      Footprint run = part.getValue();
-      if (run.readKeys().contains(conflict) || part.getKey().turns().isContended(conflict)) {
-        return conflict;
-      }
-      run.writtenKeys().stream().filter(run.readKeys()::contains).forEach(rewritten::add);
-    }
-    return rewritten.size() == 1 && writes(latest, conflict) ? rewritten.get(0) : conflict;
-  }
-
-  /* A key that differs between runs derives from another key, so waiting for it avoids no conflict. */
-  private byte[] steady(byte[] key) {
-    if (!writes(latest, key) || writes(previous, key)) {
-      return key;
-    }
-    byte[] inTurn = key();
-    return inTurn != null && writes(latest, inTurn)
-        ? inTurn
-        : Objects.requireNonNullElse(sharedKey, key);
-  }
-
-  /** Whether the last run has read or written the key of its turn. */
-  boolean needsItsKey() {
-    byte[] key = Objects.requireNonNull(key());
-    return writes(latest, key)
-        || latest.values().stream().anyMatch(part -> part.readKeys().contains(key));
-  }
-
-  private static boolean writes(Map<GroupWrites, Footprint> run, byte[] key) {
-    return run.values().stream().anyMatch(part -> part.writtenKeys().contains(key));
-  }
-
-  private static byte[] keyOf(KeyRange scan) {
-    byte[] start = scan.start();
-    return start == null || start.length == 0 ? new byte[1] : start;
-  }
-
-  /** The key of the turn that the current run has waited for; null: none. */
-  byte @Nullable [] key() {
-    Queued now = queued;
-    return now == null ? null : now.key();
-  }
-
-  /** Whether the current run has seen writes that were not committed. */
-  boolean isOnPending() {
-    return pending != null;
-  }
-
-  /** The current run has had a conflict on this key. */
-  void lost(byte[] key) {
-    Queued now = queued;
-    if (now != null && pending == null && Arrays.equals(key, now.key())) {
-      now.group().turns().lostInTurn(key);
-    }
-  }
-
-  /**
-   * Waits for a turn, and fails as {@link KeyWaitQueue.Waiter#reached} does.
-   *
-   * @param key null: the next run takes no turn
-   * @param last the run before
-   * @return where the next run begins; null: at the newest snapshot
-   */
-  CompletableFuture<@Nullable S> await(byte @Nullable [] key, V last) {
-    Queued before = queued;
-    boolean wasOnPending = isOnPending();
-    pending = null;
-    if (key == null || isTooSlow) {
-      leave();
-      queued = null;
-      return CompletableFuture.<@Nullable S>completedFuture(null);
-    }
-    GroupWrites group = backend.groupOf(key);
-    Map<GroupWrites, OpenTransaction> parts = backend.parts(last);
-    OpenTransaction inTurn = parts.get(group);
-    takesPending &= inTurn != null && !hasScanned(key, inTurn);
-    boolean isBlind =
-        parts.size() > 1 && parts.values().stream().allMatch(part -> part.request().readsNothing());
-    KeyWaitQueue.Waiter place =
-        group
-            .turns()
-            .join(key, since, canRunOn(wasOnPending || isBlind), deadline.remainingNanos());
-    queued = new Queued(group, key, place);
-    if (before != null) {
-      before.place().leave(); // only now, so that this call is the next one
-    }
-    if (isGivenUp) {
-      place.leave();
-    }
-    return place
-        .reached()
-        .<@Nullable S>thenApply(
-            writes -> {
-              pending = isBlind ? null : writes;
-              return writes == null ? null : backend.at(key, writes.readTs());
-            });
-  }
-
-  /*
-   * The next run is likely to touch the keys of the last, and is in vain if it cannot assume their
-   * pending writes. That guess is wrong for a run that has lost on pending writes: if its keys follow
-   * from a counter, the callers before it now write just these keys.
-   */
-  private Predicate<TurnWrites> canRunOn(boolean takesAny) {
-    if (!takesPending) {
-      return writes -> false;
-    }
-    Collection<Footprint> last = takesAny ? List.of() : latest.values();
-    return writes -> last.stream().allMatch(part -> part.assumedOf(writes) != null);
-  }
-
-  /* The next scan would meet the pending writes, and its run would be in vain. */
-  private static boolean hasScanned(byte[] key, OpenTransaction last) {
-    return last.request().readRanges().stream().anyMatch(range -> range.contains(key))
-        || last.scans().stream().anyMatch(scan -> Arrays.equals(keyOf(scan), key));
-  }
-
-  /** Shows the pending writes, if any, to a run whose body is about to begin. */
-  void prepare(V run) {
-    if (pending != null) {
-      run.runOn(pending);
-    }
-  }
-
-  /**
-   * The request that a run on top of pending writes submits for each part; null if the body must
-   * run again on committed state.
-   */
-  @Nullable Function<OpenTransaction, TransactionRequest> assuming(V run) {
-    Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
-    OpenTransaction inTurn = parts.get(Objects.requireNonNull(queued).group());
-    if (inTurn == null
-        || inTurn.snapshotTs() != Objects.requireNonNull(pending).readTs()
-        || !backend.canCommit(run)) {
-      return null;
-    }
-    IdentityHashMap<OpenTransaction, TransactionRequest> requests = new IdentityHashMap<>();
-    for (OpenTransaction part : parts.values()) {
-      TransactionRequest request = part.requestOnPending();
-      if (request == null) {
-        return null;
-      }
-      requests.put(part, request);
-    }
-    return part -> Objects.requireNonNull(requests.get(part));
-  }
-
-  /** All further runs of this call read committed state only. */
-  void refusePending() {
-    takesPending = false;
-  }
-
-  /**
-   * The run is submitted: the next caller may go on. Throws no refusal, which would tell the caller
-   * that nothing was written.
+   * The run is submitted: the next caller may go on.
    *
    * @param sent see {@link Committer#sent}
    */
-  void submitted(V run, CompletableFuture<?> outcome, CompletableFuture<Boolean> sent) {
-    Queued now = queued;
-    if (now == null) {
-      return;
+  void submitted(
+      Map<GroupWrites, OpenTransaction> parts,
+      CompletableFuture<?> outcome,
+      CompletableFuture<?> sent) {
+    if (outcome.isCompletedExceptionally()) {
+      return; // it keeps its turn for the next run
     }
-    TurnWrites next = pendingUnlessClosed(run, now);
-    CompletableFuture<Void> unused =
-        sent.thenAccept(isSent -> now.place().leave(outcome, isSent ? next : null));
+    parts.forEach(
+        (group, part) -> {
+          if (!group.arbiter().turns().isQuiet()) {
+            group.arbiter().turns().submitted(part.turnKeys(), outcome);
+          }
+        });
+    Turns.Turn own = turn;
+    if (own != null) {
+      CompletableFuture<Void> unused = sent.thenRun(() -> own.leave(outcome));
+    }
   }
 
-  private @Nullable TurnWrites pendingUnlessClosed(V run, Queued turn) {
-    try {
-      return pendingAfter(backend.parts(run), turn);
-    } catch (KvException | IllegalStateException closed) { // the submission tells how it has ended
-      return null;
+  /**
+   * Counts a run that another one has defeated.
+   *
+   * @param holder of the lock or claim that it has met; null if it has had a conflict
+   */
+  void lost(V run, long bodyNanos, @Nullable TransactionId holder) {
+    boolean toClaim = Arbiter.CLAIM.equals(holder);
+    standing = standing.afterLoss(bodyNanos, toClaim, backend.parts(run).size() > 1);
+    // A claim does no harm to a call that can wait for its own.
+    if (holder == null ? standing.isStarving() : !standing.fitsTurn() && toClaim) {
+      priority.lost();
     }
   }
 
-  /* Null if the next caller must wait for the outcome. */
-  private @Nullable TurnWrites pendingAfter(Map<GroupWrites, OpenTransaction> parts, Queued turn) {
-    OpenTransaction inTurn = parts.get(turn.group());
-    if (inTurn == null) {
-      return null;
+  /** Whether the next run waits for a turn. The holder of a turn would wait for a reservation. */
+  boolean takesTurns() {
+    return standing.fitsTurn() && !priority.reserves();
+  }
+
+  /**
+   * Waits for a turn on the keys that the last run has written, and on those that the call has lost
+   * on. Fails as {@link GroupWrites#awaitTurn} does.
+   */
+  CompletableFuture<S> await(byte[] key, V last) {
+    Map<GroupWrites, OpenTransaction> parts = backend.parts(last);
+    GroupWrites group = groupOfTurn(key, parts);
+    List<ByteString> keys = keysAfter(key, parts.values());
+    Turns.Turn before = turn;
+    Turns.Turn next = group.awaitTurn(keys, standing, deadline, before);
+    turn = next;
+    if (before != null) {
+      before.leave(); // only now, so that this call is the next one
     }
-    // Another group's snapshot may already hold an update, and the next run would see it twice.
-    if (parts.values().stream().anyMatch(part -> !part.equals(inTurn) && part.hasUpdates())) {
-      return null;
+    if (isGivenUp) {
+      next.leave();
     }
-    TurnWrites all =
-        Objects.requireNonNullElse(pending, TurnWrites.NONE)
-            .and(
-                inTurn.snapshotTs(),
-                parts.values().stream().map(OpenTransaction::request).toList());
-    // Every caller of the queue needs this key.
-    return all != null && all.has(turn.key()) && all.assumable(turn.key()) == null ? null : all;
+    return next.reached()
+        .thenCompose(
+            hasTurn -> {
+              if (!hasTurn) {
+                priority.reserve();
+              }
+              return begin(group, keys);
+            });
+  }
+
+  /* Calls over several groups must meet in one of them. */
+  private GroupWrites groupOfTurn(byte[] key, Map<GroupWrites, OpenTransaction> parts) {
+    for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
+      Turns turns = part.getKey().arbiter().turns();
+      if (parts.size() > 1 && part.getValue().turnKeys().stream().anyMatch(turns::hasLine)) {
+        return part.getKey();
+      }
+    }
+    return backend.groupOf(key);
+  }
+
+  private List<ByteString> keysAfter(byte[] key, Collection<OpenTransaction> parts) {
+    Set<ByteString> keys = new LinkedHashSet<>();
+    for (OpenTransaction part : parts) {
+      for (KeyRange scan : part.scans()) {
+        if (scan.contains(key)) {
+          keys.add(ByteString.copyFrom(Turns.startOf(scan)));
+        }
+      }
+    }
+    keys.add(ByteString.copyFrom(key));
+    keys.addAll(lostOn);
+    lostOn = keys.stream().limit(MAX_KEYS / 2).toList();
+    parts.forEach(part -> part.writtenKeys().forEach(own -> keys.add(ByteString.copyFrom(own))));
+    return keys.stream().limit(MAX_KEYS).toList();
+  }
+
+  private CompletableFuture<S> begin(GroupWrites group, List<ByteString> keys) {
+    Tail tail = group.arbiter().tail();
+    if (seesTail && tail.isWhole() && !standing.hasLostInTurn()) {
+      return backend.beginFirst(deadline);
+    }
+    PendingRequest rival =
+        tail.lastWriter(key -> !seesTail || keys.contains(ByteString.copyFrom(key)));
+    if (rival == null || (seesTail && tail.isWhole())) {
+      return backend.begin(deadline);
+    } else if (seesTail && !tail.hasReplica() && rival.startTs() != chainedTs) {
+      // A client sees only its own writes, and these only on top of their own snapshot.
+      if (rival.startTs() == TransactionRequest.BLIND) {
+        return backend.begin(deadline);
+      }
+      chainedTs = rival.startTs();
+      return CompletableFuture.completedFuture(backend.at(rival.firstKey(), chainedTs));
+    }
+    return endOf(List.of(rival)).thenCompose(ended -> backend.begin(deadline));
+  }
+
+  /** Waits, with a bound, for all that is pending in the groups of a run. */
+  CompletableFuture<Boolean> awaitTail(V last) {
+    List<PendingRequest> rivals = new ArrayList<>();
+    for (GroupWrites group : backend.parts(last).keySet()) {
+      PendingRequest rival = group.arbiter().tail().lastWriter(key -> true);
+      if (rival != null) {
+        rivals.add(rival);
+      }
+    }
+    return endOf(rivals);
+  }
+
+  private CompletableFuture<Boolean> endOf(List<PendingRequest> rivals) {
+    CompletableFuture<Boolean> ended =
+        CompletableFuture.allOf(
+                rivals.stream().map(PendingRequest::ended).toArray(CompletableFuture<?>[]::new))
+            .thenApply(all -> true);
+    long nanos = Math.min(MAX_WAIT_NANOS, deadline.remainingNanos() / 4);
+    return deadline.ticker().completeOnTimeout(ended, false, nanos, TimeUnit.NANOSECONDS);
   }
 
   /** The run submits nothing. Any thread. */
   void leave() {
-    Queued now = queued;
-    if (now != null) {
-      now.place().leave();
+    Turns.Turn own = turn;
+    if (own != null) {
+      own.leave();
     }
   }
 

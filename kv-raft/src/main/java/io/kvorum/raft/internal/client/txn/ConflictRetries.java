@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
-import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
@@ -45,13 +44,6 @@ final class ConflictRetries {
    */
   long pauseAfter(RuntimeException why) {
     return pauseAfter(why, BACKOFF);
-  }
-
-  /** Counts a run that is repeated at once, see {@link EarlyConflicts}. */
-  void lostEarly(byte[] key) {
-    conflict = new WriteConflictException(ConflictKind.READ, key.clone());
-    counts.conflict();
-    counts.retry();
   }
 
   /** The pause for a call that has reserved its keys. */

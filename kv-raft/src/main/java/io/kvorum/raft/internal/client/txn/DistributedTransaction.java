@@ -13,7 +13,7 @@ import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
-import io.kvorum.raft.internal.group.turns.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TailView;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -51,6 +51,9 @@ public final class DistributedTransaction extends TransactionAttempt {
      */
     long begin(String group);
 
+    /** The pending writes that the transaction sees on top of a group's snapshot. */
+    TailView pending(String group, long readTs);
+
     /** Whether {@link #begin} has found a linearizable timestamp of a group. */
     boolean isConfirmed(String group);
 
@@ -73,7 +76,7 @@ public final class DistributedTransaction extends TransactionAttempt {
 
   private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
   private Map<String, List<byte[]>> expected = Map.of();
-  private TurnWrites pending = TurnWrites.NONE;
+
   private boolean isMistaken;
 
   public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
@@ -137,7 +140,7 @@ public final class DistributedTransaction extends TransactionAttempt {
             range -> routes.parts(range).stream().allMatch(piece -> piece.group().equals(name)),
             ticker);
     part.expect(expected.getOrDefault(name, List.of()));
-    part.runOn(pending);
+    part.runOn(snapshots.pending(name, part.snapshotTs()));
     return part;
   }
 
@@ -207,11 +210,6 @@ public final class DistributedTransaction extends TransactionAttempt {
   @Override
   void expect(List<byte[]> keys) {
     expected = byGroup(keys);
-  }
-
-  @Override
-  void runOn(TurnWrites writesBefore) {
-    pending = writesBefore;
   }
 
   @Override

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /** Runs transactions in one group: each body reads one snapshot. */
 public final class GroupBackend
@@ -80,9 +79,14 @@ public final class GroupBackend
   }
 
   @Override
-  public OpenTransaction open(Snapshot start, Deadline deadline) {
-    return new OpenTransaction(
-        group.store(deadline), writes.checks(), start.readTs(), writes.scheduler());
+  public OpenTransaction open(Snapshot start, boolean seesTail, Deadline deadline) {
+    OpenTransaction run =
+        new OpenTransaction(
+            group.store(deadline), writes.checks(), start.readTs(), writes.scheduler());
+    if (seesTail) {
+      run.runOn(writes.arbiter().tail().viewAt(start.readTs()));
+    }
+    return run;
   }
 
   @Override
@@ -146,30 +150,27 @@ public final class GroupBackend
     private volatile boolean wasRefused;
 
     @Override
-    public GroupWrites.Submitted commit(
-        OpenTransaction run,
-        Function<OpenTransaction, TransactionRequest> request,
-        Deadline deadline) {
+    public GroupWrites.Submitted commit(OpenTransaction run, Deadline deadline) {
       GroupWrites.Submitted tooOld = TransactionPart.makeReady(writes, run, deadline);
       if (tooOld != null) {
         return tooOld;
       }
-      TransactionRequest part = request.apply(run);
+      TransactionRequest part = run.request();
       Priority rank = priority.of(List.of(group), part.startTs(), run.millisOpen());
 
       return new TransactionPart(group, run, threads)
           .commitAlone(
               wasRefused ? part.with(rank) : part, // a first run needs no age
-              outcome -> ended(part, outcome),
+              this::ended,
               deadline);
     }
 
-    private void ended(TransactionRequest part, Outcome outcome) {
+    private void ended(Outcome outcome) {
       if (outcome instanceof Outcome.Committed) {
         priority.committedIn(group);
       } else {
         wasRefused = true;
-        priority.ended(List.of(part), outcome);
+        priority.ended(outcome);
       }
       if (outcome instanceof Outcome.Locked locked && Priority.isReservation(locked.holder())) {
         // Callers of a store of one group expect no other kind of conflict.
@@ -178,13 +179,8 @@ public final class GroupBackend
     }
 
     @Override
-    public boolean reserves() {
-      return priority.reserves();
-    }
-
-    @Override
-    public void end() {
-      priority.release();
+    public CallPriority priority() {
+      return priority;
     }
   }
 

@@ -13,8 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks a run's own writes and the pending writes of its turn side by side; an own write wins. It
- * looks only at those that it passes, so a short scan is cheap in a range with many writes.
+ * Walks a run's own writes and the pending writes side by side; an own write wins. It looks only at
+ * those that it passes, so a short scan is cheap in a range with many writes.
  */
 final class LastWrites {
 

@@ -16,11 +16,13 @@ import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.api.internal.text.KeyText;
+import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.group.turns.TurnWrites;
+import io.kvorum.raft.internal.group.turns.TailView;
+import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
@@ -41,6 +43,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,9 @@ import org.jspecify.annotations.Nullable;
 public final class OpenTransaction extends TransactionAttempt {
 
   private static final byte[] NOTHING = {};
+
+  /** The most bytes that one request assumes. Each replica logs and compares them once more. */
+  private static final int MAX_ASSUMED_BYTES = 16 * 1024;
 
   /** The entries of one step of a count that must scan. */
   private static final int SCANNED_KEYS = 60;
@@ -100,7 +106,11 @@ public final class OpenTransaction extends TransactionAttempt {
   private final Set<byte[]> storeKeys = new TreeSet<>(Arrays::compareUnsigned);
 
   private final ReadRanges readRanges = new ReadRanges();
-  private TurnWrites pending = TurnWrites.NONE;
+  private TailView pending = TailView.EMPTY;
+
+  /** The pending writes that the body has read one by one, or replaced. */
+  private final NavigableMap<byte[], Mutation> assumed = new TreeMap<>(Arrays::compareUnsigned);
+
   private long bytes;
   private boolean hasExposedTimestamp;
   private boolean hasStoreScans;
@@ -162,8 +172,8 @@ public final class OpenTransaction extends TransactionAttempt {
     snapshot.expect(keys);
   }
 
-  @Override
-  void runOn(TurnWrites writesBefore) {
+  /** Lays pending writes over the snapshot. Call this before the body runs. */
+  void runOn(TailView writesBefore) {
     pending = writesBefore;
   }
 
@@ -295,21 +305,14 @@ public final class OpenTransaction extends TransactionAttempt {
     return new ReadKeys.Ranges(readSet()).nameLock();
   }
 
-  /** The keys that the body has read one by one. Must not be changed. */
-  Set<byte[]> readKeys() {
-    return readKeys;
-  }
-
   /** Must not be changed. */
   Set<byte[]> writtenKeys() {
     return writes.keySet();
   }
 
-  /**
-   * Whether the body has read a value of this key that is newer than a timestamp. Until its end.
-   */
-  boolean hasReadNewer(byte[] key, long ts) {
-    return readKeys.contains(key) && (pending.has(key) || snapshot.commitTs(key) > ts);
+  /** The keys whose turns this run must respect. */
+  List<ByteString> turnKeys() {
+    return Turns.keysOf(writes.values(), scans()).toList();
   }
 
   /** How long ago the transaction began. */
@@ -329,34 +332,58 @@ public final class OpenTransaction extends TransactionAttempt {
         copies.entrySet().stream()
             .map(copy -> new LargeCopy(copy.getKey(), copy.getValue().value()))
             .toList(),
-        deferred.values().stream().flatMap(List::stream).toList());
+        deferred.values().stream().flatMap(List::stream).toList(),
+        List.copyOf(assumed.values()));
   }
 
   /**
-   * As {@link #request}, with the pending writes that the body has read or replaced as assumed
-   * writes. Null if the run depends on pending writes in a way that no request can assume.
+   * Adds the pending writes that the body has replaced to the assumed ones. Call this after its
+   * end.
+   *
+   * @return a key on whose pending write the run depends in a way that no request can assume, so
+   *     that the run must be dropped; null if there is none
    */
-  @Nullable TransactionRequest requestOnPending() {
-    List<Mutation> assumed = footprint().assumedOf(pending);
-    if (assumed == null) {
+  byte @Nullable [] assumePending() {
+    if (pending.isEmpty()) {
       return null;
     }
-    TransactionRequest own = request();
-    List<byte[]> read = new ArrayList<>(own.readKeys());
-    assumed.stream().map(Mutation::key).filter(key -> !readKeys.contains(key)).forEach(read::add);
-    return own.assuming(assumed, own.mutations(), read);
+    // The log checks ranges against the snapshot only.
+    for (KeyRange range :
+        Stream.concat(readRanges.keys().stream(), unfinishedScans.stream()).toList()) {
+      NavigableSet<byte[]> keys = pending.keysIn(range);
+      if (!keys.isEmpty()) {
+        return keys.first();
+      }
+    }
+    // The log compares an assumed key by value only, but these reads have not seen that value.
+    for (byte[] key : storeKeys) {
+      if (pending.has(key)) {
+        return key;
+      }
+    }
+    for (byte[] key : writes.keySet()) {
+      if (pending.has(key) && readKeys.add(key) && !pending.needsStored(key)) {
+        Mutation unused = assume(key);
+      }
+    }
+    long total = 0;
+    for (byte[] key : readKeys) {
+      Mutation write = assumed.get(key);
+      total += write == null ? 0 : TailView.size(write);
+      if (write == null
+          ? pending.has(key)
+          : !AssumedWrites.canBeAssumed(write) || total > MAX_ASSUMED_BYTES) {
+        return key;
+      }
+    }
+    // A timestamp does not show the pending writes, and merged ranges may cover them.
+    boolean isUnfit = hasExposedTimestamp || hasManyReads() || assumed.size() > AssumedWrites.MOST;
+    return isUnfit && hasAssumed() ? assumed.firstKey() : null;
   }
 
-  /** For a body that has returned. Its scans through the store show in it after {@link #end}. */
-  Footprint footprint() {
-    return new Footprint(
-        readTs,
-        readKeys,
-        new TreeSet<>(writes.navigableKeySet()), // a view would keep the values
-        storeKeys,
-        readRanges,
-        unfinishedScans,
-        hasExposedTimestamp || hasManyReads()); // merged ranges may cover any pending write
+  /** Whether the run counts only if it commits. */
+  boolean hasAssumed() {
+    return !assumed.isEmpty();
   }
 
   /**
@@ -375,11 +402,6 @@ public final class OpenTransaction extends TransactionAttempt {
   /** The own write of this key has the expiry of a value that the body has read. */
   void keepsExpiry(byte[] key) {
     keptExpiries.add(key.clone());
-  }
-
-  /** Whether the transaction leaves updates to the log. */
-  public boolean hasUpdates() {
-    return !deferred.isEmpty();
   }
 
   /** Whether {@link #readTimestamp} was called. */
@@ -508,9 +530,8 @@ public final class OpenTransaction extends TransactionAttempt {
     return () -> Objects.requireNonNull(met.get(key));
   }
 
-  /* An update of a pending value is computed here, so that the next caller can assume its result. */
   private boolean knows(byte[] key) {
-    return writes.containsKey(key) || readKeys.contains(key) || pending.assumable(key) != null;
+    return writes.containsKey(key) || readKeys.contains(key);
   }
 
   /** The keys of {@link #defer} whose updates are left to the log. */
@@ -548,7 +569,7 @@ public final class OpenTransaction extends TransactionAttempt {
       }
     }
     if (after != before) {
-      write(after, TurnWrites.size(after));
+      write(after, TailView.size(after));
       if (isExpiryKept) {
         keptExpiries.add(after.key());
       }
@@ -583,7 +604,15 @@ public final class OpenTransaction extends TransactionAttempt {
       return own;
     }
     read(key);
-    return pending.stateOf(key, this::stored);
+    return assume(key);
+  }
+
+  private @Nullable Mutation assume(byte[] key) {
+    Mutation write = pending.stateOf(key, this::stored);
+    if (write != null) {
+      assumed.put(write.key(), write);
+    }
+    return write;
   }
 
   /* The own and pending writes that a scan of this range sees. */
@@ -800,7 +829,7 @@ public final class OpenTransaction extends TransactionAttempt {
 
   private void write(Mutation mutation, long size) {
     Mutation earlier = writes.get(mutation.key());
-    long freed = earlier == null ? 0 : TurnWrites.size(earlier);
+    long freed = earlier == null ? 0 : TailView.size(earlier);
     checkRoom(earlier == null ? 1 : 0, size - freed);
     replaced.keep(mutation.key());
     replacedCopies.keep(mutation.key());

@@ -11,7 +11,6 @@ import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.range.Ranges;
-import io.kvorum.raft.internal.group.turns.TurnWrites;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,9 +66,6 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
    * join the read set. Call this before the body runs.
    */
   abstract void expect(List<byte[]> keys);
-
-  /** Lays the pending writes of a turn over the snapshots. Call this before the body runs. */
-  abstract void runOn(TurnWrites pending);
 
   /** The keys that the next run should {@link #expect}, because most bodies read the same again. */
   abstract List<byte[]> keysForNextRun();

@@ -35,8 +35,12 @@ public interface TransactionBackend<S, V extends TransactionAttempt> {
   /** The reads and writes of a run in each group. */
   Map<GroupWrites, OpenTransaction> parts(V run);
 
-  /** Opens a transaction in the thread that is going to run its body. */
-  V open(S start, Deadline deadline);
+  /**
+   * Opens a transaction in the thread that is going to run its body.
+   *
+   * @param seesTail whether it reads the pending writes on top of its snapshots
+   */
+  V open(S start, boolean seesTail, Deadline deadline);
 
   /**
    * Confirms a run without writes: its result or exception must come from a state that was the

@@ -3,15 +3,18 @@ package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.ConflictException;
+import io.kvorum.api.ConflictKind;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.StaleSnapshotException;
-import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.fsm.wire.Priority;
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.health.Counts;
+import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -19,7 +22,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -27,8 +30,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of transact: runs the body until it commits, or its deadline passes. The call waits for
- * a turn after a conflict, and before writing a key on which other calls wait for their turns.
+ * One call of transact: runs the body until it commits, or its deadline passes. A run sees the
+ * pending writes of its process, and after a conflict the call waits for a turn.
  *
  * <p>Invariant: the result of a run, or a throwable of any type, reaches the caller only after the
  * run has committed or its reads are confirmed. A refusal of its writes counts as thrown by the
@@ -44,7 +47,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   private final UserCode place;
   private final ConflictRetries retries;
   private final CallTurns<S, V> turns;
-  private final EarlyConflicts early;
+  private final CallPriority priority;
   private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
   private volatile @Nullable Throwable lastThrown;
@@ -66,9 +69,9 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     this.deadline = deadline;
     this.place = place;
     this.retries = new ConflictRetries(deadline, counts, scheduler);
-    this.turns = new CallTurns<>(backend, deadline);
-    this.early = new EarlyConflicts(deadline);
     this.committer = backend.committer();
+    this.priority = committer.priority();
+    this.turns = new CallTurns<>(backend, priority, deadline);
   }
 
   /**
@@ -154,7 +157,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
 
   private void end() {
     turns.leave();
-    committer.end();
+    priority.release();
   }
 
   private CompletableFuture<Run<S, V, T>> runAtNewest() {
@@ -187,52 +190,45 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   }
 
   private CompletableFuture<Run<S, V, T>> after(Run<S, V, T> run) {
-    V transaction = run.transaction();
-    if (turns.isOnPending()) {
-      Function<OpenTransaction, TransactionRequest> requests =
-          run.writes() ? turns.assuming(transaction) : null;
-      if (requests != null) {
-        return commit(run, requests);
-      }
-      lastThrown = null;
-      turns.refusePending();
-      return runInTurn(turns.key(), transaction);
-    } else if (!run.writes()) {
+    Map<GroupWrites, OpenTransaction> parts = backend.parts(run.transaction());
+    byte[] unassumable = null;
+    boolean hasAssumed = false;
+    for (OpenTransaction part : parts.values()) {
+      unassumable = unassumable == null ? part.assumePending() : unassumable;
+      hasAssumed |= part.hasAssumed();
+    }
+    boolean commits = run.writes() && backend.canCommit(run.transaction());
+    if (unassumable != null || (hasAssumed && !commits)) {
+      return dropped(run, commits ? unassumable : null);
+    } else if (!commits) {
       turns.leave();
       return confirm(run);
-    } else if (!backend.canCommit(transaction)) {
-      return confirm(run);
     }
-    byte[] contended = committer.reserves() ? null : turns.contendedKey(transaction);
-    if (contended != null) {
-      return runInTurn(contended, transaction);
-    }
-    CompletableFuture<Optional<byte[]>> lostOn =
-        committer.reserves() || turns.key() != null
-            ? null
-            : early.await(backend.parts(transaction));
-    if (lostOn == null) {
-      return commit(run, OpenTransaction::request);
-    }
-    return lostOn.thenCompose(
-        key -> {
-          if (key.isEmpty()) {
-            return proceed(() -> run);
-          }
-          retries.lostEarly(key.get());
-          backend.groupOf(key.get()).turns().lostEarly(key.get());
-          return runAt(backend.beginFirst(deadline));
-        });
+    byte[] kept = turns.keptFrom(parts);
+    return kept == null
+        ? commit(run, parts)
+        : CompletableFuture.completedFuture(new WriteConflictException(ConflictKind.WRITE, kept))
+            .thenCompose(conflict -> again(run, conflict, null));
   }
 
-  private CompletableFuture<Run<S, V, T>> runInTurn(byte @Nullable [] key, V last) {
-    return turns
-        .await(key, last)
-        .thenCompose(start -> start == null ? runAtNewest() : runAt(start, false));
+  /* The run has depended on pending writes, and cannot prove by a commit that they came true. */
+  private CompletableFuture<Run<S, V, T>> dropped(Run<S, V, T> run, byte @Nullable [] contended) {
+    lastThrown = null;
+    turns.avoidTail();
+    if (contended != null && turns.takesTurns()) {
+      return runAt(turns.await(contended, run.transaction()));
+    }
+    turns.leave();
+    CompletableFuture<Boolean> ended = turns.awaitTail(run.transaction());
+    return contended != null
+        ? ended.thenCompose(all -> runAtNewest())
+        : ended // on a confirmed snapshot, a run that only reads is the last
+            .thenCompose(all -> backend.confirm(run.start(), run.transaction(), deadline))
+            .thenCompose(next -> runAt(next.orElse(run.start()), true));
   }
 
   private Run<S, V, T> run(S start, boolean isPinned) {
-    V transaction = backend.open(start, deadline);
+    V transaction = backend.open(start, turns.seesTail() && !isPinned, deadline);
     transaction.expect(expectedKeys);
     if (isPinned) {
       transaction.pinStoreReads();
@@ -243,14 +239,13 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     try {
       T result;
       try {
-        turns.prepare(transaction);
+
         result = body.apply(transaction);
         bodyNanos = deadline.ticker().nanos() - begun;
-        turns.bodyReturned(transaction);
+
       } finally {
         transaction.end();
         expectedKeys = transaction.keysForNextRun();
-        turns.bodyTook(deadline.ticker().nanos() - begun);
       }
       transaction.checkUnspoilt();
       return new Run<>(start, transaction, () -> result, null);
@@ -278,62 +273,51 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   }
 
   private CompletableFuture<Run<S, V, T>> commit(
-      Run<S, V, T> run, Function<OpenTransaction, TransactionRequest> request) {
+      Run<S, V, T> run, Map<GroupWrites, OpenTransaction> parts) {
     GroupWrites.Submitted submitted;
-    CompletableFuture<Commit> announced = new CompletableFuture<>();
     try {
-      backend
-          .parts(run.transaction())
-          .forEach((group, part) -> group.inFlight().add(part.writtenKeys(), announced));
-      submitted = committer.commit(run.transaction(), request, deadline);
+      submitted = committer.commit(run.transaction(), deadline);
     } catch (RuntimeException e) {
-      announced.completeExceptionally(e);
-      turns.leave();
-      return again(run, e);
-    } catch (Error e) {
-      announced.completeExceptionally(e);
-      throw e;
+      return again(run, e, null);
     }
     commit = submitted.giveUp();
-    turns.submitted(run.transaction(), submitted.commit(), committer.sent());
+    turns.submitted(parts, submitted.commit(), committer.sent());
     return submitted
         .commit()
-        .whenComplete(
-            (done, error) -> {
-              if (error == null) {
-                announced.complete(done);
-              } else {
-                announced.completeExceptionally(error);
-              }
-            })
         .<Supplier<CompletableFuture<Run<S, V, T>>>>handle(
             (done, error) ->
                 error == null
                     ? () -> CompletableFuture.completedFuture(run.committed(done))
-                    : () -> again(run, Waiting.forCaller(error)))
+                    : () -> again(run, Waiting.forCaller(error), priority.refusedBy()))
         .thenCompose(Supplier::get);
   }
 
-  private CompletableFuture<Run<S, V, T>> again(Run<S, V, T> run, RuntimeException why) {
+  /* The holder is that of the lock, reservation or claim that has refused the run, if any. */
+  private CompletableFuture<Run<S, V, T>> again(
+      Run<S, V, T> run, RuntimeException why, @Nullable TransactionId holder) {
     if (why instanceof InvalidArgumentException) {
       commit = null;
       return after(failed(run.start(), run.transaction(), why));
     }
     // Throws when this was the last run.
-    long pause = committer.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
+    long pause = priority.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
     commit = null;
-    byte[] key =
-        why instanceof ConflictException conflict && !committer.reserves()
-            ? turns.keyAfter(conflict.key(), run.transaction())
-            : null;
-    if (key != null) {
-      if (turns.isOnPending() && why instanceof WriteConflictException) {
-        // as a rule a caller before it has lost, and has paused
-        return runInTurn(turns.needsItsKey() ? turns.key() : key, run.transaction());
-      }
-      turns.lost(key);
+    boolean isLocked = holder != null && !holder.equals(Arbiter.CLAIM);
+    byte[] key = why instanceof ConflictException conflict ? conflict.key() : null;
+    if (key != null && (holder == null || !isLocked || !Priority.isReservation(holder))) {
+      turns.lost(run.transaction(), bodyNanos, holder);
     }
-    return place.pause(pause).thenCompose(ended -> runInTurn(key, run.transaction()));
+    if (key != null && turns.takesTurns() && !isLocked) {
+      return runAt(turns.await(key, run.transaction()));
+    }
+    turns.leave();
+    return place
+        .pause(pause)
+        .thenCompose(
+            ended ->
+                key != null && turns.takesTurns()
+                    ? runAt(turns.await(key, run.transaction()))
+                    : runAtNewest());
   }
 
   /**
@@ -343,7 +327,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
    */
   public KvException giveUp(String why, @Nullable Throwable cause) {
     turns.giveUp();
-    committer.end();
+    priority.release();
     PendingWrite.GiveUp pending = commit;
     return pending == null
         ? withLastThrown(new UnavailableException(why, cause))

@@ -2,7 +2,7 @@
 /**
  * Optimistic transactions: {@code OpenTransaction} is the view of a body, and records its reads and
  * writes. The state machine decides, when it applies the entry, whether the reads are still valid
- * ({@code io.kvorum.fsm.interpret}); {@code EarlyConflicts} only predicts some of its refusals.
+ * ({@code io.kvorum.fsm.interpret}); {@code Tail} only predicts some of its refusals.
  *
  * <p>Why that is serializable. All reads come from one snapshot at the read timestamp. If no key
  * and no range that was read has a version above that timestamp when the entry is applied, and no
@@ -10,8 +10,8 @@
  * timestamp, so it is as if it had run there, all at once, and that was between its begin and its
  * end: it is strict as well, however old the snapshot was.
  *
- * <p>In a turn, a body may read pending writes instead of its snapshot. Its request names them, and
- * the state machine compares these keys by value ({@code CallTurns}).
+ * <p>Under contention, a body may read pending writes instead of its snapshot. Its request names
+ * them, and the state machine compares these keys by value ({@code OpenTransaction.assumePending}).
  *
  * <p>An add, min or max of a key that the body has not read is no read. The log applies it to the
  * value at the commit, which is where the transaction counts as having run.
@@ -47,9 +47,10 @@
  * </ul>
  *
  * <p>A follower begins a transaction once it has applied the last commit of its own callers, who
- * are likely to read that commit. So a follower that runs transactions names itself in the messages
- * that carry its writes, and the leader tells it the next commit index at once. That shortens the
- * wait before a body, so it can raise the rate only where cores are idle.
+ * are likely to read that commit, unless the tail shows it. So a follower that runs transactions
+ * names itself in the messages that carry its writes, and the leader tells it the next commit index
+ * at once. That shortens the wait before a body, so it can raise the rate only where cores are
+ * idle.
  */
 @NullMarked
 package io.kvorum.raft.internal.client.txn;

@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.cluster.shard.routes.NewerRoutes;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
+import io.kvorum.raft.internal.group.turns.TailView;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -97,18 +98,20 @@ final class DistributedBackend
   }
 
   @Override
-  public DistributedTransaction open(Start start, Deadline deadline) {
+  public DistributedTransaction open(Start start, boolean seesTail, Deadline deadline) {
     return new DistributedTransaction(
-        start.table().routes(), new Reads(start, deadline), shards.scheduler());
+        start.table().routes(), new Reads(start, seesTail, deadline), shards.scheduler());
   }
 
   private final class Reads implements DistributedTransaction.Snapshots {
 
     private final Start start;
+    private final boolean seesTail;
     private final Deadline deadline;
     private final Map<String, GroupClient.Newest> confirmed = new HashMap<>();
 
-    Reads(Start start, Deadline deadline) {
+    Reads(Start start, boolean seesTail, Deadline deadline) {
+      this.seesTail = seesTail;
       this.start = start;
       this.deadline = deadline;
     }
@@ -146,6 +149,11 @@ final class DistributedBackend
               deadline, shard.access().newestWithPhases(deadline), UnavailableException::new);
       confirmed.put(group, newest);
       return newest.ts();
+    }
+
+    @Override
+    public TailView pending(String group, long readTs) {
+      return seesTail ? shards.get(group).writes().arbiter().tail().viewAt(readTs) : TailView.EMPTY;
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -40,11 +39,6 @@ public interface LeaderRoute extends Peers {
   /** Why this replica, as the leader, does not propose a command yet; empty if it does. */
   default Optional<String> obstacleTo(CommandPart command) {
     return Optional.empty();
-  }
-
-  /** The other voters, if this node has a replica of the group. */
-  default Set<String> others() {
-    return Set.of();
   }
 
   /** The replica's own Raft server, the way into its log, and its connections to the others. */
@@ -82,11 +76,6 @@ public interface LeaderRoute extends Peers {
       @Override
       public Optional<String> obstacleTo(CommandPart command) {
         return obstacles.apply(command);
-      }
-
-      @Override
-      public Set<String> others() {
-        return server.others();
       }
 
       @Override

@@ -4,17 +4,25 @@ package io.kvorum.raft.internal.group.write;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.PendingRequest;
+import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.observe.EntryTimes;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +35,9 @@ final class Attempt implements ProposalBatcher.Proposal {
   private final CommandPart command;
   private final @Nullable String leader;
   private final long begun;
+  private final long sender;
+  private final @Nullable PendingRequest request;
+  private volatile boolean isAdmitted;
   private @Nullable EntryTimes entry; // set before the owner is told that it is applied
 
   private Attempt(Submission owner, CommandPart command, @Nullable String leader, long begun) {
@@ -34,6 +45,8 @@ final class Attempt implements ProposalBatcher.Proposal {
     this.command = command;
     this.leader = leader;
     this.begun = begun;
+    this.sender = owner.sender();
+    this.request = owner.arbiter().read(command);
   }
 
   /**
@@ -63,6 +76,49 @@ final class Attempt implements ProposalBatcher.Proposal {
     return entry;
   }
 
+  // ---- contention ----------------------------------------------------------------------------
+
+  /** See {@link Arbiter#admit}. */
+  long sender() {
+    return sender;
+  }
+
+  /** Runs the next step at the leader, once no reservation delays the command. */
+  void whenDue(Deadline deadline, Runnable step) {
+    CompletableFuture<?> delay =
+        request == null ? null : owner.arbiter().delayOf(request, deadline);
+    if (delay == null) {
+      step.run();
+    } else {
+      CompletableFuture<Void> unused = delay.thenRun(step);
+    }
+  }
+
+  @Override
+  public @Nullable Runnable enter() {
+    Tail.Refusal refusal = request == null ? null : owner.arbiter().admit(request, sender);
+    isAdmitted = request != null && refusal == null;
+    return refusal == null ? null : () -> refuse(refusal);
+  }
+
+  /* The next run of another process would lose again until it can see the rival's write. */
+  private void refuse(Tail.Refusal refusal) {
+    owner.arbiter().refused(refusal.outcome());
+    Reply reply = new Reply(LogPosition.NONE, false, List.of(refusal.outcome()));
+    if (refusal.rival() == null || sender == owner.arbiter().process()) {
+      applied(reply);
+    } else {
+      CompletableFuture<Void> unused = refusal.rival().ended().thenRun(() -> applied(reply));
+    }
+  }
+
+  /** Tells the tail how the attempt has ended; null: without an outcome. */
+  void ended(@Nullable Outcome outcome) {
+    if (isAdmitted && request != null) {
+      owner.arbiter().ended(request, outcome);
+    }
+  }
+
   // ---- this replica leads --------------------------------------------------------------------
 
   @Override
@@ -79,7 +135,7 @@ final class Attempt implements ProposalBatcher.Proposal {
   public boolean take() {
     boolean begins = owner.begins(this);
     if (!begins) {
-      owner.dropped();
+      owner.dropped(this);
     }
     return begins;
   }

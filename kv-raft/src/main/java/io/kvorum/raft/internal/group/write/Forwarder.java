@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
+import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -87,18 +88,27 @@ final class Forwarder {
 
   /** Sends the command now, or with others in a moment. */
   void add(Attempt attempt) {
+    Runnable refusal;
     synchronized (this) {
-      waiting.add(attempt);
-      waitingBytes += attempt.command().mostBytes();
-      if (expected > 0 && --expected == 0) {
-        due = waiting.size();
+      refusal = attempt.enter();
+      if (refusal == null) {
+        waiting.add(attempt);
+        waitingBytes += attempt.command().mostBytes();
+        if (expected > 0 && --expected == 0) {
+          due = waiting.size();
+        }
       }
     }
-    sendDue();
+    if (refusal == null) {
+      sendDue();
+    } else {
+      refusal.run();
+    }
   }
 
   /** Sends the command now and alone, past those that wait. */
   void sendPast(Attempt attempt) {
+    Runnable unused = attempt.enter(); // only a numbered transaction is refused
     Message message = new Message(List.of(attempt), attempt.timeoutMillis());
     synchronized (this) {
       unanswered++;
@@ -197,15 +207,24 @@ final class Forwarder {
       ended(0);
       return;
     }
+    long sender = sent.get(0).sender();
+    for (Attempt attempt : sent) {
+      sender = attempt.sender() == sender ? sender : Arbiter.SENT_BEFORE;
+    }
     PeerRequest request =
         sent.size() == 1
             ? new PeerRequest.Submit(
-                sent.get(0).command().command(), message.timeoutMillis(), false, waiter.get())
+                sent.get(0).command().command(),
+                message.timeoutMillis(),
+                false,
+                waiter.get(),
+                sender)
             : new PeerRequest.SubmitAll(
                 sent.stream().map(attempt -> attempt.command().command()).toList(),
                 message.timeoutMillis(),
                 false,
-                waiter.get());
+                waiter.get(),
+                sender);
     scheduler.watch(
         CompletableFuture.completedFuture(request)
             .thenCompose(same -> peers.ask(leader, same))

@@ -118,6 +118,15 @@ final class ProposalBatcher {
 
     CommandPart command();
 
+    /**
+     * The command is about to take its place in the order. Called under a lock.
+     *
+     * @return null if it takes that place; else what to run instead, outside the lock
+     */
+    default @Nullable Runnable enter() {
+      return null;
+    }
+
     /** When the command was submitted, as System.nanoTime. */
     long begun();
 
@@ -173,9 +182,13 @@ final class ProposalBatcher {
             : proposals.stream()
                 .filter(proposal -> now.test(proposal.command().command()))
                 .toList();
+    List<Runnable> refusals = new ArrayList<>(0);
     synchronized (this) {
       for (Proposal proposal : proposals) {
-        if (pass.contains(proposal)) {
+        Runnable refusal = proposal.enter();
+        if (refusal != null) {
+          refusals.add(refusal);
+        } else if (pass.contains(proposal)) {
           passing.add(proposal);
         } else {
           waiting.add(proposal);
@@ -184,6 +197,7 @@ final class ProposalBatcher {
       }
     }
     proposeNext();
+    refusals.forEach(Runnable::run);
   }
 
   /**

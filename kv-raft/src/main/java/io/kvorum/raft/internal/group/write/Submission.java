@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.write;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
@@ -13,6 +14,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
+import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -70,6 +72,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private final Kind kind;
   private final ByteString content;
   private final Submitter.Condition condition;
+  private final long firstSendBy;
   private final Deadline deadline;
   private final Runnable left;
   private final SubmissionState progress = new SubmissionState();
@@ -86,6 +89,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /**
    * @param content a request if it is to be numbered, else a command
+   * @param firstSendBy of a forwarded command, see {@link Arbiter#admit}
    * @param left called once, when the command is not in flight any more
    */
   Submission(
@@ -93,12 +97,14 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       Kind kind,
       ByteString content,
       Submitter.Condition condition,
+      long firstSendBy,
       Deadline deadline,
       Runnable left) {
     this.submitter = submitter;
     this.kind = kind;
     this.content = content;
     this.condition = condition;
+    this.firstSendBy = firstSendBy;
     this.deadline = deadline;
     this.left = left;
     this.begun = submitter.scheduler().nanos();
@@ -117,6 +123,15 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /** The other kinds have shortcuts, and can pass while the ordinary ones are stuck. */
   boolean isOrdinary() {
     return kind == Kind.NUMBERED || kind == Kind.FORWARDED;
+  }
+
+  Arbiter arbiter() {
+    return submitter.arbiter();
+  }
+
+  /** For the next attempt, see {@link Arbiter#admit}. */
+  long sender() {
+    return kind == Kind.NUMBERED && !progress.mayBeInLog() ? arbiter().process() : firstSendBy;
   }
 
   void start() {
@@ -189,7 +204,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (obstacle.isEmpty()) {
       Attempt here = Attempt.here(this, command, begun);
       if (becomes(here)) {
-        submitter.throttle().admit(command, deadline, () -> submitter.groups().add(here));
+        Runnable add = () -> submitter.groups().add(here);
+        submitter.throttle().admit(command, deadline, () -> here.whenDue(deadline, add));
       }
     } else if (kind.isForwarded()) {
       refuse(new UnavailableException(obstacle.get(), null)); // its sender tries again
@@ -343,7 +359,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   /** An attempt was given up before it began. */
-  void dropped() {
+  void dropped(Attempt attempt) {
+    submitter.scheduler().later(0, () -> attempt.ended(null)); // the caller holds a lock
     release();
   }
 
@@ -351,7 +368,10 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     meetDemand();
     release(); // first: a caller that is answered may send its next write at once
     Outcome outcome = reply.outcomes().get(0);
-    if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
+    attempt.ended(outcome instanceof Outcome.Duplicate again ? again.earlier() : outcome);
+    if (reply.position().equals(LogPosition.NONE)) {
+      keptOut(attempt, reply);
+    } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
       expired(attempt);
     } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
       unknown("the outcome of the write is no longer recorded in its session", null);
@@ -365,6 +385,17 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     }
   }
 
+  /* A refusal leaves no record, so it counts only if no other attempt can be applied. */
+  private void keptOut(Attempt attempt, Reply refusal) {
+    if (!progress.end(attempt, false)) {
+      return;
+    } else if (progress.settleUnlessInDoubt()) {
+      settle(refusal, null);
+    } else {
+      tryLater("the leader has refused a write that was sent before");
+    }
+  }
+
   /**
    * The attempt is in no log and never will be.
    *
@@ -372,6 +403,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
    */
   void refused(Attempt attempt, @Nullable RuntimeException refusal, String why) {
     release();
+    attempt.ended(null);
     if (!progress.end(attempt, false)) {
       return;
     } else if (refusal != null) {
@@ -384,6 +416,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /** The attempt may be in the log, and may commit. */
   void lost(Attempt attempt, String why, @Nullable Throwable cause) {
     release();
+    attempt.ended(null);
     if (!progress.end(attempt, true)) {
       return;
     } else if (kind.isForwarded()) {
@@ -461,7 +494,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     SequenceNumber ticket = progress.ticket();
     if (ticket == null) {
       // Nothing to give back.
-    } else if (reply != null) {
+    } else if (reply != null && !reply.position().equals(LogPosition.NONE)) {
       answered(ticket);
     } else if (error instanceof OutcomeUnknownException) {
       ticket.session().inDoubt(ticket);

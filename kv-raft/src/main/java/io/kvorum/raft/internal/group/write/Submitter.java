@@ -6,14 +6,17 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
+import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.turns.HotKeys;
-import io.kvorum.raft.internal.group.turns.KeyWaitQueue;
+import io.kvorum.raft.internal.group.turns.Standing;
+import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -21,6 +24,7 @@ import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -36,8 +40,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Brings commands into the log, wherever the leader is. Thread-safe; never blocks for long.
  *
- * <p>A submission ends, on a thread that must not be held up, with the state machine's reply, or
- * with one of: UnavailableException (never proposed), OutcomeUnknownException (perhaps proposed),
+ * <p>A submission ends, on a thread that must not be held up, with the state machine's reply, with
+ * a refusal of the {@link Arbiter} as a reply without a position, or with one of:
+ * UnavailableException (never proposed), OutcomeUnknownException (perhaps proposed),
  * InvalidArgumentException, DiskFullException when it is the leader's disk, OverloadedException
  * when it is the leader's load, or the exception that was given to {@link #stop}.
  */
@@ -65,8 +70,7 @@ public final class Submitter {
   private final ProposalBatcher groups;
   private final Map<String, Forwarder> forwarders = new ConcurrentHashMap<>(); // by leader
   private final WriteSessions sessions;
-  private final KeyWaitQueue turns;
-  private final HotKeys hotKeys;
+  private final Arbiter arbiter;
   private final MoveThrottle throttle;
   private final int maxCommandBytes;
   private final OpenCalls<Submission> open;
@@ -100,12 +104,12 @@ public final class Submitter {
     this.reserve = reserve;
     this.inFlight = new WriteAdmission(budget.inFlight);
     this.delayed = new WriteAdmission(budget.delayed);
-    this.hotKeys = new HotKeys(scheduler);
+    this.arbiter = new Arbiter(route, scheduler);
     this.throttle = new MoveThrottle(scheduler);
     this.groups =
         new ProposalBatcher(this::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
-    this.turns = new KeyWaitQueue(route, hotKeys, scheduler);
+
     this.maxCommandBytes = maxCommandBytes;
   }
 
@@ -114,7 +118,7 @@ public final class Submitter {
         .propose(entry)
         .thenApply(
             reply -> {
-              hotKeys.countConflicts(reply);
+              arbiter.hotKeys().countConflicts(reply);
               return reply;
             });
   }
@@ -131,7 +135,8 @@ public final class Submitter {
    */
   public PendingWrite write(ByteString request, Condition condition, Deadline deadline) {
     int bytes = request.size() + CommandPart.NUMBER_BYTES;
-    return admit(Submission.Kind.NUMBERED, request, bytes, condition, deadline);
+    return admit(
+        Submission.Kind.NUMBERED, request, bytes, condition, Arbiter.SENT_BEFORE, deadline);
   }
 
   /**
@@ -170,17 +175,32 @@ public final class Submitter {
    * Submits a command that does no harm when it is carried out twice, and throws as {@link #write}.
    */
   public CompletableFuture<Reply> submit(ByteString command, Deadline deadline) {
-    return admit(Submission.Kind.REPEATABLE, command, command.size(), Condition.NONE, deadline)
+    return admit(
+            Submission.Kind.REPEATABLE,
+            command,
+            command.size(),
+            Condition.NONE,
+            Arbiter.SENT_BEFORE,
+            deadline)
         .reply();
   }
 
   /**
    * Submits a command for another replica, if this replica leads; at most once. Throws as {@link
    * #write}.
+   *
+   * @param firstSendBy see {@link Arbiter#admit}
    */
-  public CompletableFuture<Reply> submitHere(ByteString command, Deadline deadline) {
+  public CompletableFuture<Reply> submitHere(
+      ByteString command, long firstSendBy, Deadline deadline) {
     try {
-      return admit(Submission.Kind.FORWARDED, command, command.size(), Condition.NONE, deadline)
+      return admit(
+              Submission.Kind.FORWARDED,
+              command,
+              command.size(),
+              Condition.NONE,
+              firstSendBy,
+              deadline)
           .reply();
     } catch (OverloadedException | DiskFullException e) {
       if (Urgency.is(command, request -> true)) {
@@ -230,6 +250,7 @@ public final class Submitter {
       ByteString content,
       int commandBytes,
       Condition condition,
+      long firstSendBy,
       Deadline deadline) {
     checkLength(commandBytes, maxCommandBytes);
     Supplier<KvException> reason = stopped;
@@ -240,7 +261,13 @@ public final class Submitter {
     inFlight.enter(commandBytes);
     return start(
         new Submission(
-            this, kind, content, condition, deadline, () -> inFlight.leave(commandBytes)));
+            this,
+            kind,
+            content,
+            condition,
+            firstSendBy,
+            deadline,
+            () -> inFlight.leave(commandBytes)));
   }
 
   /* The few commands of the sessions themselves: writes wait for them, so they cannot wait too. */
@@ -250,7 +277,9 @@ public final class Submitter {
 
   private CompletableFuture<Reply> beside(
       Submission.Kind kind, ByteString command, Condition condition, Deadline deadline) {
-    return start(new Submission(this, kind, command, condition, deadline, () -> {})).reply();
+    return start(
+            new Submission(this, kind, command, condition, Arbiter.SENT_BEFORE, deadline, () -> {}))
+        .reply();
   }
 
   private Submission start(Submission submission) {
@@ -307,7 +336,7 @@ public final class Submitter {
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
     open.all().forEach(submission -> submission.stop(reason.get()));
-    turns.stop();
+    arbiter.stop();
     throttle.stop();
   }
 
@@ -326,14 +355,39 @@ public final class Submitter {
     return sessions;
   }
 
-  /** The turns of this node's transactions. */
-  public KeyWaitQueue turns() {
-    return turns;
+  public Arbiter arbiter() {
+    return arbiter;
+  }
+
+  /**
+   * As {@link Arbiter#join}. A call that has to wait counts as a write that waits.
+   *
+   * @throws OverloadedException if too many wait; the call has left the line then
+   */
+  public Turns.Turn awaitTurn(
+      List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
+    Turns.Turn turn = arbiter.join(keys, standing, deadline, before);
+    if (!turn.reached().isDone()) {
+      long bytes = keys.stream().mapToLong(ByteString::size).sum();
+      try {
+        delayed.enter(bytes);
+      } catch (OverloadedException full) {
+        turn.leave();
+        throw new OverloadedException(
+            "the transaction would have to wait for the contended key "
+                + KeyText.of(keys.get(0).toByteArray())
+                + ", but as many calls wait already as maxInFlight allows. Nothing was written",
+            full.retryAfter());
+      }
+      CompletableFuture<?> unused =
+          turn.reached().whenComplete((hasTurn, error) -> delayed.leave(bytes));
+    }
+    return turn;
   }
 
   /** The contention that this replica has seen as the leader. */
   public HotKeys hotKeys() {
-    return hotKeys;
+    return arbiter.hotKeys();
   }
 
   /** Applies to the writes that this replica proposes as the leader. */

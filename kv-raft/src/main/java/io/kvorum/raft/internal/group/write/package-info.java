@@ -27,6 +27,10 @@
  * first outcome. A command that another replica has forwarded is tried once; that replica tries
  * again.
  *
+ * <p>The {@code Arbiter} may keep a transaction out of the log, here or at the leader. It answers
+ * with a reply that has no position. Only an attempt without an earlier one in doubt is marked as
+ * one that may be refused, and only such a refusal ends a submission.
+ *
  * <p>Deadline and attempts change the state of a submission under one lock: a call that has ended
  * with UnavailableException is not taken into an entry any more, and a call that may be in a log
  * ends, at its deadline, with OutcomeUnknownException. A number whose write ended in doubt is never

@@ -30,13 +30,16 @@ public sealed interface PeerRequest {
    * @param mayForward whether a follower passes it on to the leader, perhaps more than once. If
    *     not, only a leader proposes it, at most once
    * @param waiter the sender, if its replica is to hear of the commit at once; else empty.
+   * @param firstSendBy the sending process, if no copy of the command can be in a log: the leader
+   *     may then refuse a transaction without logging it. Else 0, as release 0.10 always sends
    */
-  record Submit(ByteString command, long timeoutMillis, boolean mayForward, String waiter)
+  record Submit(
+      ByteString command, long timeoutMillis, boolean mayForward, String waiter, long firstSendBy)
       implements Expects<PeerAnswer.Applied> {
 
     /** Without a waiter. */
     public Submit(ByteString command, long timeoutMillis, boolean mayForward) {
-      this(command, timeoutMillis, mayForward, "");
+      this(command, timeoutMillis, mayForward, "", 0);
     }
 
     /** For the leader alone. */
@@ -46,7 +49,12 @@ public sealed interface PeerRequest {
   }
 
   /** Several {@link Submit}s in one message. */
-  record SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward, String waiter)
+  record SubmitAll(
+      List<ByteString> commands,
+      long timeoutMillis,
+      boolean mayForward,
+      String waiter,
+      long firstSendBy)
       implements Expects<PeerAnswer.Answers> {
 
     /** The most commands in one message. */
@@ -58,13 +66,13 @@ public sealed interface PeerRequest {
 
     /** Without a waiter. */
     public SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward) {
-      this(commands, timeoutMillis, mayForward, "");
+      this(commands, timeoutMillis, mayForward, "", 0);
     }
 
     /** The requests that this one stands for. */
     public List<Submit> each() {
       return commands.stream()
-          .map(one -> new Submit(one, timeoutMillis, mayForward, waiter))
+          .map(one -> new Submit(one, timeoutMillis, mayForward, waiter, firstSendBy))
           .toList();
     }
   }
@@ -228,18 +236,19 @@ public sealed interface PeerRequest {
   record CloseTimestamp() implements Expects<PeerAnswer.Closed> {}
 
   /**
-   * About turns of transactions on a contended key.
+   * About a claim on contended keys.
    *
-   * @param number names the turn; drawn at random by the node that takes it
-   * @param ageNanos for {@link Step#TAKE}: how long ago the oldest call began that waits for the
-   *     turn
+   * @param number names the claim; drawn at random by the process that makes it
+   * @param keys at least one; release 0.10 sends and reads only the first
+   * @param process for {@link Step#TAKE}: as {@link Submit#firstSendBy}
+   * @param ageNanos for {@link Step#TAKE}: how long ago the call began that waits first
    */
-  record Turn(Turn.Step step, long number, ByteString key, long ageNanos)
+  record Turn(Turn.Step step, long number, List<ByteString> keys, long process, long ageNanos)
       implements Expects<PeerAnswer.Done> {
 
-    /** Without an age. */
+    /** For the other steps. */
     public Turn(Turn.Step step, long number, ByteString key) {
-      this(step, number, key, 0);
+      this(step, number, List.of(key), 0, 0);
     }
 
     /** The kind of message. */
@@ -248,9 +257,9 @@ public sealed interface PeerRequest {
       TAKE(0),
       /** My turn has ended, or I wait for it no more. */
       END(1),
-      /** You lead: I have lost in my turn, so tell the voters that the key is contended. */
+      /** Advice that release 0.10 sends to the leader; ignored. */
       LOST(2),
-      /** Have your callers take turns on the key for a while. */
+      /** Advice that a leader of release 0.10 sends; ignored. */
       CONTENDED(3);
 
       final byte code;

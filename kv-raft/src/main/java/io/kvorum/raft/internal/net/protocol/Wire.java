@@ -33,6 +33,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
@@ -79,11 +80,13 @@ public final class Wire {
       proto
           .setSubmit(submit.mayForward())
           .setTimeoutMillis(submit.timeoutMillis())
+          .setFirstSendBy(submit.firstSendBy())
           .setMember(submit.waiter());
       payload = submit.command();
     } else if (request instanceof PeerRequest.SubmitAll all) {
       proto
           .setTimeoutMillis(all.timeoutMillis())
+          .setFirstSendBy(all.firstSendBy())
           .setMember(all.waiter())
           .setSubmitAll(
               SubmitAllProto.newBuilder()
@@ -114,7 +117,9 @@ public final class Wire {
           TurnProto.newBuilder()
               .setStep(turn.step().code)
               .setNumber(turn.number())
-              .setKey(turn.key())
+              .setKey(turn.keys().get(0))
+              .addAllMoreKeys(turn.keys().subList(1, turn.keys().size()))
+              .setProcess(turn.process())
               .setAgeNanos(turn.ageNanos()));
     } else if (request instanceof PeerRequest.ReadLease lease) {
       ReadLeaseProto.Builder step =
@@ -189,8 +194,10 @@ public final class Wire {
     String member = name(proto.getMember());
     long millis = proto.getTimeoutMillis();
     return switch (proto.getKindCase()) {
-      case SUBMIT -> new PeerRequest.Submit(proto.getPayload(), millis, proto.getSubmit(), member);
-      case SUBMIT_ALL -> submitAll(proto.getSubmitAll(), millis, member);
+      case SUBMIT ->
+          new PeerRequest.Submit(
+              proto.getPayload(), millis, proto.getSubmit(), member, proto.getFirstSendBy());
+      case SUBMIT_ALL -> submitAll(proto.getSubmitAll(), millis, member, proto.getFirstSendBy());
       case TERM_PROBE -> new PeerRequest.TermProbe(member);
       case READ_INDEX -> {
         ReadIndexProto read = proto.getReadIndex();
@@ -247,13 +254,14 @@ public final class Wire {
     };
   }
 
-  private static PeerRequest submitAll(SubmitAllProto all, long millis, String waiter)
+  private static PeerRequest submitAll(SubmitAllProto all, long millis, String waiter, long sender)
       throws IOException {
     if (all.getCommandsCount() > PeerRequest.SubmitAll.MOST) {
       throw new IOException(
           "malformed request: unexpected number of commands (" + all.getCommandsCount() + ")");
     }
-    return new PeerRequest.SubmitAll(all.getCommandsList(), millis, all.getMayForward(), waiter);
+    return new PeerRequest.SubmitAll(
+        all.getCommandsList(), millis, all.getMayForward(), waiter, sender);
   }
 
   private static ChecksumsProto.Builder checksums(PeerAnswer.Checksums answer) {
@@ -294,7 +302,10 @@ public final class Wire {
   private static PeerRequest turn(TurnProto turn) throws IOException {
     for (PeerRequest.Turn.Step step : PeerRequest.Turn.Step.values()) {
       if (step.code == turn.getStep()) {
-        return new PeerRequest.Turn(step, turn.getNumber(), turn.getKey(), turn.getAgeNanos());
+        List<ByteString> keys =
+            Stream.concat(Stream.of(turn.getKey()), turn.getMoreKeysList().stream()).toList();
+        return new PeerRequest.Turn(
+            step, turn.getNumber(), keys, turn.getProcess(), turn.getAgeNanos());
       }
     }
     throw new IOException(

@@ -40,7 +40,7 @@ record PeerHandlers(
         (all, caller) -> submitter.together(() -> dispatcher.answerEach(all, caller)));
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
     dispatcher.on(PeerRequest.ReadLease.class, replica.readSide()::answer);
-    dispatcher.onOwned(PeerRequest.Turn.class, submitter.turns()::answer);
+    dispatcher.onOwned(PeerRequest.Turn.class, submitter.arbiter()::answer);
     dispatcher.on(PeerRequest.Pause.class, replica.writeSide()::answerBarrier);
     dispatcher.on(PeerRequest.Resume.class, replica.writeSide()::answerBarrier);
     dispatcher.on(PeerRequest.CloseTimestamp.class, replica.writeSide()::answerBarrier);
@@ -134,7 +134,7 @@ record PeerHandlers(
         submit.mayForward() && !replica.server().isElected() && !Commands.isLease(submit.command());
     return (forwards
             ? submitter.submit(submit.command(), deadline)
-            : submitter.submitHere(submit.command(), deadline))
+            : submitter.submitHere(submit.command(), submit.firstSendBy(), deadline))
         .thenApply(reply -> new PeerAnswer.Applied(Replies.encode(reply)));
   }
 

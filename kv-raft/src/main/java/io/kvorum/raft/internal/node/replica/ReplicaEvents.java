@@ -8,10 +8,12 @@ import io.kvorum.fsm.ReplicaListener;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.Span;
 import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.Timeline;
+import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Refusal;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +48,7 @@ public final class ReplicaEvents implements ReplicaListener {
   private volatile @Nullable Supplier<Throwable> closeReason;
   private volatile @Nullable Runnable onFailure;
   private volatile @Nullable Runnable onLeader;
+  private volatile @Nullable Tail tail;
   private volatile Runnable onRoutes = () -> {};
   private volatile Runnable onTerm = () -> {};
   private volatile Consumer<ExpiredLease> onExpiry = lease -> {};
@@ -105,6 +109,32 @@ public final class ReplicaEvents implements ReplicaListener {
       onTerm.run();
       news.announce();
     }
+    Tail known = tail;
+    if (known != null) {
+      known.applied();
+    }
+  }
+
+  /** Reports the log to a tail from now on. */
+  void feed(Tail reader) {
+    reader.followsLog();
+    tail = reader;
+  }
+
+  @Override
+  public void appended(long index, ByteString logData) {
+    Tail known = tail;
+    if (known != null) {
+      known.appended(index, logData);
+    }
+  }
+
+  @Override
+  public void carriedOut(long index, Command command, List<Outcome> outcomes) {
+    Tail known = tail;
+    if (known != null) {
+      known.carriedOut(index, command.requests(), outcomes);
+    }
   }
 
   /* Every write of the group passes through its leader, also the writes of nodes that have no
@@ -133,6 +163,10 @@ public final class ReplicaEvents implements ReplicaListener {
 
   @Override
   public void leaderChanged() {
+    Tail known = tail;
+    if (known != null) {
+      known.clear();
+    }
     observation.counts().leaderFound();
     news.announce();
     Runnable action = onLeader;

@@ -59,6 +59,7 @@ final class WriteSide {
             context.group().maxCommandBytes(),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
+    state.events().feed(submitter.arbiter().tail());
     this.pauses = new WriteBarrier(server, submitter, state.store(), state.applied(), scheduler);
   }
 

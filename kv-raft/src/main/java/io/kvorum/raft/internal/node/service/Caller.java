@@ -91,7 +91,7 @@ public final class Caller implements Connection, Owner {
       bytes = CALL_BYTES + call.call().getSerializedSize();
     } else if (addressed.request() instanceof PeerRequest.Turn turn
         && turn.step() == PeerRequest.Turn.Step.TAKE) {
-      bytes = CALL_BYTES + turn.key().size();
+      bytes = CALL_BYTES + turn.keys().stream().mapToLong(key -> key.size()).sum();
     } else {
       return node.handler.answer(addressed, this);
     }

@@ -13,11 +13,12 @@ import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.KeyCount;
 import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.group.turns.TurnWrites;
+import io.kvorum.raft.internal.group.turns.Views;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -29,30 +30,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A run on top of the pending writes of a turn, and the request that it submits. */
+/** A run on top of the pending writes, and the request that it submits. */
 final class RunOnPendingTest {
 
   private static final byte[] COUNTER = bytes("counter");
 
   private final InMemoryMvccStore store = InMemoryMvccStore.create(StoreOptions.defaults());
-  private TurnWrites pending = TurnWrites.NONE;
+  private final List<TransactionRequest> pending = new ArrayList<>();
 
   @BeforeEach
   void submitOneTransaction() {
     for (String key : List.of("a1", "a3", "deleted", "large", "brief")) {
       store.putAt(bytes(key), bytes("old"), 5, 0);
     }
-    pending =
-        Objects.requireNonNull(
-            pendingAfter(
-                tx -> {
-                  tx.put(COUNTER, number(1), 99);
-                  tx.put(bytes("a2"), bytes("new"));
-                  tx.delete(bytes("deleted"));
-                  tx.put(bytes("large"), new byte[20_000]);
-                  tx.put(bytes("brief"), bytes("new"), Duration.ofSeconds(1));
-                  tx.update(Update.add(bytes("added"), 1));
-                }));
+    pending.add(
+        submit(
+            tx -> {
+              tx.put(COUNTER, number(1), 99);
+              tx.put(bytes("a2"), bytes("new"));
+              tx.delete(bytes("deleted"));
+              tx.put(bytes("large"), new byte[20_000]);
+              tx.put(bytes("brief"), bytes("new"), Duration.ofSeconds(1));
+              tx.update(Update.add(bytes("added"), 1));
+            }));
   }
 
   @AfterEach
@@ -63,27 +63,31 @@ final class RunOnPendingTest {
   private OpenTransaction open() {
     OpenTransaction run =
         new OpenTransaction(store, new ArgumentChecks(1 << 20), 10, new ManualClock());
-    run.runOn(pending);
+    run.runOn(Views.of(pending));
     return run;
   }
 
-  private @Nullable TurnWrites pendingAfter(Consumer<OpenTransaction> body) {
+  private TransactionRequest submit(Consumer<OpenTransaction> body) {
     OpenTransaction run = open();
     body.accept(run);
-    return pending.and(10, List.of(run.request()));
+    return run.request();
   }
 
   private @Nullable TransactionRequest requestOf(Consumer<OpenTransaction> body) {
     OpenTransaction run = open();
     body.accept(run);
-    return run.requestOnPending();
+    return request(run);
+  }
+
+  private static @Nullable TransactionRequest request(OpenTransaction run) {
+    return run.assumePending() == null ? run.request() : null;
   }
 
   private void assertStartsAgain(Consumer<OpenTransaction> read) {
     OpenTransaction run = open();
     read.accept(run);
     run.put(bytes("other"), bytes(""));
-    assertThat(run.requestOnPending()).isNull();
+    assertThat(request(run)).isNull();
   }
 
   @Test
@@ -94,7 +98,7 @@ final class RunOnPendingTest {
     assertThat(run.expireAt(COUNTER)).isEqualTo(99);
     run.put(bytes("deleted"), bytes("mine"));
 
-    TransactionRequest request = Objects.requireNonNull(run.requestOnPending());
+    TransactionRequest request = Objects.requireNonNull(request(run));
     assertThat(request.assumed())
         .containsExactly(Mutation.put(COUNTER, number(1), 99), Mutation.delete(bytes("deleted")));
     assertThat(request.readKeys())
@@ -103,15 +107,32 @@ final class RunOnPendingTest {
   }
 
   @Test
-  void anAddToAKnownValueIsComputedAndAnyOtherIsLeftToTheLog() {
+  void anAddIsLeftToTheLogWhateverIsPending() {
     OpenTransaction run = open();
     run.update(Update.add(COUNTER, 1));
     run.update(Update.add(bytes("added"), 1));
 
-    TransactionRequest request = Objects.requireNonNull(run.requestOnPending());
-    assertThat(request.mutations()).containsExactly(Mutation.put(COUNTER, number(2), 99));
-    assertThat(request.assumed()).containsExactly(Mutation.put(COUNTER, number(1), 99));
-    assertThat(request.updates()).containsExactly(Update.add(bytes("added"), 1));
+    TransactionRequest request = Objects.requireNonNull(request(run));
+
+    assertThat(request.readsNothing()).isTrue();
+    assertThat(request.mutations()).isEmpty();
+    assertThat(request.updates()).hasSize(2);
+  }
+
+  @Test
+  void theResultOfPendingUpdatesIsAssumedOnceItWasRead() {
+    byte[] added = bytes("added");
+    pending.add(submit(tx -> tx.update(Update.add(added, 2))));
+
+    assertThat(Objects.requireNonNull(requestOf(tx -> tx.get(added))).assumed())
+        .containsExactly(Mutation.put(added, number(3)));
+    assertThat(requestOf(tx -> tx.delete(added))).isNull();
+  }
+
+  @Test
+  void aRunThatHasSeenItsTimestampAssumesNothing() {
+    assertThat(requestOf(OpenTransaction::readTimestamp)).isNotNull();
+    assertStartsAgain(tx -> tx.put(COUNTER, number(tx.readTimestamp())));
   }
 
   @Test
@@ -120,7 +141,7 @@ final class RunOnPendingTest {
     assertThat(run.get(bytes("deleted"))).isNull();
     assertThat(run.reverseScan(digits(), 1)).hasSize(1);
 
-    TransactionRequest request = Objects.requireNonNull(run.requestOnPending());
+    TransactionRequest request = Objects.requireNonNull(request(run));
     assertThat(request.assumed()).hasSize(1);
     assertThat(request.readRanges()).containsExactly(KeyRange.of(bytes("a3"), bytes("a9")));
   }
@@ -134,18 +155,17 @@ final class RunOnPendingTest {
     assertStartsAgain(tx -> tx.count(new KeyCount(List.of(digits()), false, 100)));
   }
 
-  /* No read throws because of a turn: a body might log that, or count it as a failure. */
+  /* No read throws because of a pending write: a body might log that, or count it as a failure. */
   @Test
   void aRunSeesAllPendingWritesAlsoIfItMustStartAgain() {
     store.putAt(bytes("stored number"), number(40), 5, 0);
     for (int i = 0; i < 2; i++) {
-      pending =
-          Objects.requireNonNull(
-              pendingAfter(
-                  tx -> {
-                    tx.update(Update.add(bytes("added"), 2));
-                    tx.update(Update.add(bytes("stored number"), 1));
-                  }));
+      pending.add(
+          submit(
+              tx -> {
+                tx.update(Update.add(bytes("added"), 2));
+                tx.update(Update.add(bytes("stored number"), 1));
+              }));
     }
     OpenTransaction run = open();
     run.put(bytes("a2"), bytes("mine"));
@@ -172,7 +192,7 @@ final class RunOnPendingTest {
 
   @Test
   void aPendingUpdateThatTheLogWillRefuseFailsNoOtherRun() {
-    pending = Objects.requireNonNull(pendingAfter(tx -> tx.update(Update.add(bytes("a1"), 1))));
+    pending.add(submit(tx -> tx.update(Update.add(bytes("a1"), 1))));
 
     assertThat(open().get(bytes("a1"))).isEqualTo(bytes("old"));
     assertThat(open().scan(digits(), 1)).containsExactly(new KeyValue(bytes("a1"), bytes("old")));
@@ -180,7 +200,7 @@ final class RunOnPendingTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"large", "brief", "added"})
+  @ValueSource(strings = {"large", "brief"})
   void aRunThatTouchesAWriteWhichCannotBeAssumedStartsAgain(String name) {
     byte[] key = bytes(name);
     assertStartsAgain(tx -> tx.get(key));
@@ -201,26 +221,14 @@ final class RunOnPendingTest {
   }
 
   @Test
-  void aRequestAssumesFewWritesOfALongTurn() {
-    pending = Objects.requireNonNull(pendingAfter(tx -> putAll(tx, 1_000, 0)));
+  void aRequestAssumesFewWritesOfALongTail() {
+    pending.add(submit(tx -> putAll(tx, 1_000, 0)));
     assertThat(requestOf(tx -> putAll(tx, AssumedWrites.MOST, 0))).isNotNull();
     assertThat(requestOf(tx -> putAll(tx, AssumedWrites.MOST + 1, 0))).isNull();
 
-    pending = Objects.requireNonNull(pendingAfter(tx -> putAll(tx, 2, 10_000)));
+    pending.add(submit(tx -> putAll(tx, 2, 10_000)));
     assertThat(requestOf(tx -> putAll(tx, 1, 0))).isNotNull();
     assertThat(requestOf(tx -> putAll(tx, 2, 0))).isNull();
-  }
-
-  @Test
-  void aTurnHandsOnABoundedNumberOfKeysAndBytes() {
-    assertThat(pendingAfter(tx -> putAll(tx, 5_000, 0))).isNull();
-    assertThat(pendingAfter(tx -> putAll(tx, 1, 600_000))).isNull();
-    pending = Objects.requireNonNull(pendingAfter(tx -> putAll(tx, 50, 10_000)));
-    assertThat(pendingAfter(tx -> putAll(tx, 50, 10_000))).as("the same keys").isNotNull();
-    assertThat(
-            pendingAfter(
-                tx -> IntStream.range(50, 52).forEach(i -> tx.put(number(i), new byte[10_000]))))
-        .isNull();
   }
 
   private static void putAll(OpenTransaction tx, int keys, int length) {

@@ -20,7 +20,7 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.ReadAhead;
-import io.kvorum.raft.internal.group.turns.TurnWrites;
+import io.kvorum.raft.internal.group.turns.Views;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
@@ -236,7 +236,7 @@ final class RunShortcutsTest {
       before.update(Update.add(new byte[] {100, i}, 1));
     }
     OpenTransaction run = new OpenTransaction(remote(), checks, COMMITS, new ManualClock());
-    run.runOn(Objects.requireNonNull(TurnWrites.NONE.and(COMMITS, List.of(before.request()))));
+    run.runOn(Views.of(List.of(before.request())));
 
     for (int scan = 0; scan < 2; scan++) {
       assertThat(run.scan(KeyRange.prefix(new byte[] {100}), 100, reverse)).hasSize(9);

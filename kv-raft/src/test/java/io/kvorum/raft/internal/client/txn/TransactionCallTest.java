@@ -4,7 +4,9 @@ package io.kvorum.raft.internal.client.txn;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.Mutation;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
@@ -13,15 +15,22 @@ import io.kvorum.raft.Routers;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.GroupBackend.Snapshot;
+import io.kvorum.raft.internal.group.turns.Standing;
+import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +104,40 @@ final class TransactionCallTest {
     }
   }
 
+  @Test
+  void aCallThatWaitsForItsTurnKeepsNoValueOfItsRun(@TempDir Path dir) {
+    try (KvNode node = KvNode.open(dir)) {
+      Router router = Routers.of(node);
+      Deadline deadline = router.scheduler().deadline(Duration.ofMinutes(5));
+      Standing starving = Standing.FRESH.afterLoss(100_000_000, false, false);
+      List<ByteString> keys = List.of(ByteString.copyFrom(KEY));
+      List<Turns.Turn> ahead =
+          Stream.generate(() -> router.group().writes().awaitTurn(keys, starving, deadline, null))
+              .limit(60)
+              .toList();
+      List<WeakReference<byte[]>> values = new CopyOnWriteArrayList<>();
+      CompletableFuture<Boolean> call =
+          node.kv()
+              .withTimeout(Duration.ofMinutes(5))
+              .transactAsync(
+                  tx -> {
+                    tx.put(KEY, new byte[100_000]);
+                    Mutation write = ((OpenTransaction) tx).request().mutations().get(0);
+                    return values.add(new WeakReference<>(((Mutation.Put) write).value()));
+                  });
+
+      await()
+          .until(
+              () -> {
+                System.gc();
+                return !values.isEmpty() && values.get(0).refersTo(null);
+              });
+      assertThat(call).isNotDone();
+      ahead.forEach(Turns.Turn::leave);
+      assertThat(call.join()).isTrue();
+    }
+  }
+
   private static boolean outlast(Transaction tx) {
     tx.put(KEY, new byte[] {2});
     long end = System.nanoTime() + TIMEOUT.toNanos();
@@ -117,9 +160,18 @@ final class TransactionCallTest {
 
     @Override
     public Committer<OpenTransaction> committer() {
-      return (run, request, deadline) -> {
-        commits.incrementAndGet();
-        return group.committer().commit(run, request, deadline);
+      Committer<OpenTransaction> real = group.committer();
+      return new Committer<>() {
+        @Override
+        public GroupWrites.Submitted commit(OpenTransaction run, Deadline deadline) {
+          commits.incrementAndGet();
+          return real.commit(run, deadline);
+        }
+
+        @Override
+        public CallPriority priority() {
+          return real.priority();
+        }
       };
     }
 
@@ -147,8 +199,8 @@ final class TransactionCallTest {
     }
 
     @Override
-    public OpenTransaction open(Snapshot start, Deadline deadline) {
-      return group.open(start, deadline);
+    public OpenTransaction open(Snapshot start, boolean seesTail, Deadline deadline) {
+      return group.open(start, seesTail, deadline);
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.ConflictKind;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
@@ -175,6 +176,27 @@ final class ForwarderTest {
   }
 
   @Test
+  void aRefusalEndsAFirstSendButNoWriteThatWasSentBefore() {
+    Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {1});
+    Reply refusal = new Reply(LogPosition.NONE, false, List.of(conflict));
+    CompletableFuture<Reply> first = numbered();
+    last().answer().complete(applied(0)); // opens the session
+    assertThat(last().each().get(0).firstSendBy()).isEqualTo(submitter.arbiter().process());
+    last().answer().complete(new PeerAnswer.Applied(Replies.encode(refusal)));
+    assertThat(first).isCompletedWithValue(refusal);
+
+    CompletableFuture<Reply> repeated = numbered();
+    last().answer().completeExceptionally(new IOException("reset"));
+    clock.advance(Duration.ofMillis(200));
+    assertThat(last().each().get(0).firstSendBy()).isZero();
+    last().answer().complete(new PeerAnswer.Applied(Replies.encode(refusal)));
+    assertThat(repeated).isNotDone();
+    clock.advance(Duration.ofMillis(200));
+    last().answer().complete(applied(7));
+    assertThat(repeated).isCompletedWithValue(reply(7));
+  }
+
+  @Test
   void aBrokenConnectionLeavesOnlyTheWritesInDoubtThatWereSent() {
     List<CompletableFuture<Reply>> inDoubt = batchOf(2);
     List<CompletableFuture<Reply>> neverSent = puts(2);
@@ -287,6 +309,11 @@ final class ForwarderTest {
 
   private CompletableFuture<Reply> put() {
     return submitter.submit(command(keys++, 1), deadline());
+  }
+
+  private CompletableFuture<Reply> numbered() {
+    ByteString request = Commands.request(new Request.Write(List.of(Mutation.delete(new byte[1]))));
+    return submitter.write(request, Submitter.Condition.NONE, deadline()).reply();
   }
 
   private static ByteString command(int key, int bytes) {

@@ -74,7 +74,8 @@ final class SubmitterTest {
   void areRefusedIfTheyAreMeantForThisReplicaAlone() {
     for (CompletableFuture<Reply> reply :
         List.of(
-            submitter.urgentHere(URGENT, deadline()), submitter.submitHere(URGENT, deadline()))) {
+            submitter.urgentHere(URGENT, deadline()),
+            submitter.submitHere(URGENT, 0, deadline()))) {
       assertThatThrownBy(reply::join)
           .hasCauseInstanceOf(NotLeaderHereException.class)
           .hasMessageContaining("n2");

@@ -40,9 +40,9 @@ class WireTest {
       List.of(
           new PeerRequest.Submit(BODY, 258),
           new PeerRequest.Submit(ByteString.EMPTY, 0, true),
-          new PeerRequest.Submit(BODY, 258, false, "n2"),
+          new PeerRequest.Submit(BODY, 258, false, "n2", -5),
           new PeerRequest.SubmitAll(List.of(BODY, ByteString.EMPTY), 258, true),
-          new PeerRequest.SubmitAll(List.of(BODY, BODY), 258, false, "n2"),
+          new PeerRequest.SubmitAll(List.of(BODY, BODY), 258, false, "n2", -5),
           new PeerRequest.TermProbe(""),
           new PeerRequest.ReadIndex("n2", 5, false),
           new PeerRequest.ReadIndex("n2", 5, true, OptionalLong.of(0)),
@@ -63,7 +63,9 @@ class WireTest {
           new PeerRequest.CloseTimestamp(),
           new PeerRequest.Resume(7, 0),
           new PeerRequest.Turn(PeerRequest.Turn.Step.END, -7, BODY),
-          new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, 3, BODY, 5),
+          new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, 3, List.of(BODY), 0, 5),
+          new PeerRequest.Turn(
+              PeerRequest.Turn.Step.TAKE, 3, List.of(BODY, ByteString.EMPTY), -9, 5),
           new PeerRequest.StoreBlob(BLOB, BODY),
           new PeerRequest.FetchBlob(BLOB),
           new PeerRequest.HoldsBlobs(1, 2),

@@ -21,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** Commits the runs of one call in their groups, and keeps its age from run to run. Thread-safe. */
 public final class Contender implements Committer<DistributedTransaction> {
@@ -40,10 +39,7 @@ public final class Contender implements Committer<DistributedTransaction> {
   }
 
   @Override
-  public GroupWrites.Submitted commit(
-      DistributedTransaction run,
-      Function<OpenTransaction, TransactionRequest> request,
-      Deadline deadline) {
+  public GroupWrites.Submitted commit(DistributedTransaction run, Deadline deadline) {
     sent = CompletableFuture.completedFuture(true);
     Map<Shard, TransactionRequest> parts = new LinkedHashMap<>();
     for (Map.Entry<String, OpenTransaction> part : run.parts().entrySet()) {
@@ -54,7 +50,7 @@ public final class Contender implements Committer<DistributedTransaction> {
         if (tooOld != null) {
           return GroupIds.ofAll(tooOld, shard);
         }
-        parts.put(shard, request.apply(part.getValue()));
+        parts.put(shard, part.getValue().request());
       }
     }
     Priority rank =
@@ -75,11 +71,7 @@ public final class Contender implements Committer<DistributedTransaction> {
       DistributedTransaction run, Map<Shard, TransactionRequest> parts, Deadline deadline) {
     Shard shard = parts.keySet().iterator().next();
     return GroupIds.ofAll(
-        partIn(shard, run)
-            .commitAlone(
-                parts.values().iterator().next(),
-                outcome -> priority.ended(parts.values(), outcome),
-                deadline),
+        partIn(shard, run).commitAlone(parts.values().iterator().next(), priority::ended, deadline),
         shard);
   }
 
@@ -103,7 +95,7 @@ public final class Contender implements Committer<DistributedTransaction> {
             parts,
             shard -> partIn(shard, run),
             run.hasListener(),
-            refusal -> priority.ended(parts.values(), refusal),
+            priority::ended,
             settled,
             openCommits,
             deadline);
@@ -141,12 +133,7 @@ public final class Contender implements Committer<DistributedTransaction> {
   }
 
   @Override
-  public boolean reserves() {
-    return priority.reserves();
-  }
-
-  @Override
-  public void end() {
-    priority.release();
+  public CallPriority priority() {
+    return priority;
   }
 }

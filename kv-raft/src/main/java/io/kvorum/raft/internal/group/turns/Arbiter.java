@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.turns;
+
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.group.raft.LeaderRoute;
+import io.kvorum.raft.internal.group.turns.PendingRequest.Kind;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Owner;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which requests of one group go into the log now, in this process and as the leader. Each
+ * attempt of a request calls {@link #read}, {@link #delayOf}, {@link #admit} and {@link #ended}, in
+ * this order. Thread-safe; never blocks.
+ */
+public final class Arbiter {
+
+  /** In place of a process: the request may be in a log already, so it must not be refused. */
+  public static final long SENT_BEFORE = 0;
+
+  /** The holder in a refusal for the claim of another process. */
+  public static final TransactionId CLAIM = Priority.reservationOf(-1);
+
+  private final LeaderRoute route;
+  private final Scheduler scheduler;
+  private final long process;
+  private final Tail tail;
+  private final HotKeys hotKeys;
+  private final Claims claims;
+  private final Turns turns;
+  private final WriteHolds holds;
+
+  public Arbiter(LeaderRoute route, Scheduler scheduler) {
+    this.route = route;
+    this.scheduler = scheduler;
+    this.process = scheduler.random().nextLong() | 1;
+    this.tail = new Tail(scheduler);
+    this.hotKeys = new HotKeys(scheduler);
+    this.claims = new Claims(hotKeys, scheduler);
+    this.turns = new Turns(process, this::leader, scheduler);
+    this.holds = new WriteHolds(scheduler);
+  }
+
+  /** Names this process in its claims and first sends. */
+  public long process() {
+    return process;
+  }
+
+  public Tail tail() {
+    return tail;
+  }
+
+  public Turns turns() {
+    return turns;
+  }
+
+  /** The contention that this replica has seen as the leader. */
+  public HotKeys hotKeys() {
+    return hotKeys;
+  }
+
+  /** See {@link Turns#join}. */
+  public Turns.Turn join(
+      List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
+    tail.keep();
+    return turns.join(keys, standing, deadline, before);
+  }
+
+  /** Answers another node or a client, whose claims end with it. */
+  public CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
+    tail.keep();
+    return claims.answer(request, asker);
+  }
+
+  private Function<PeerRequest.Turn, CompletableFuture<?>> leader() {
+    String leader = route.leader().orElse(route.self());
+    return request ->
+        leader.equals(route.self()) ? answer(request, Owner.PROCESS) : route.ask(leader, request);
+  }
+
+  /** Has the leader count a conflict that has not reached the log. */
+  public void refused(Outcome outcome) {
+    if (outcome instanceof Outcome.Conflict conflict) {
+      ByteString key = ByteString.copyFrom(conflict.key());
+      if (route.isElected() || !turns.isClaimed(key)) { // the leader counts the time of claims
+        CompletableFuture<?> unused =
+            leader().apply(new PeerRequest.Turn(PeerRequest.Turn.Step.END, Claims.NO_CLAIM, key));
+      }
+    }
+  }
+
+  public void stop() {
+    turns.stop();
+    tail.clear();
+  }
+
+  /** The request of a command; null if contention does not concern it. */
+  public @Nullable PendingRequest read(CommandPart command) {
+    List<Request> requests =
+        tail.isKept() && command.mostBytes() <= Tail.MAX_REQUEST_BYTES
+            ? Tail.decode(command.command())
+            : List.of();
+    if (requests.size() != 1) {
+      return null;
+    } else if (requests.get(0) instanceof Request.Abort abort
+        && Priority.isReservation(abort.id())) {
+      holds.end(abort.id().low());
+    }
+    return tail.parse(requests.get(0));
+  }
+
+  /**
+   * Completes when the leader is to admit a request; null if it need not wait. A plain write waits
+   * once, for half of its time at most.
+   */
+  public @Nullable CompletableFuture<Boolean> delayOf(PendingRequest request, Deadline deadline) {
+    if (request.transaction.priority().reserves()) {
+      holds.begin(request.transaction);
+    }
+    CompletableFuture<Boolean> hold = request.id.kind() == Kind.WRITE ? holds.of(request) : null;
+    return hold == null
+        ? null
+        : scheduler.completeOnTimeout(
+            hold, true, deadline.remainingNanos() / 2, TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Gives a request its place in the tail, or refuses it. Call this under the lock that orders the
+   * requests on their way.
+   *
+   * @param sender the process whose first send this is, or {@link #SENT_BEFORE}
+   * @return null if the request is to go on
+   */
+  public Tail.@Nullable Refusal admit(PendingRequest request, long sender) {
+    boolean mayRefuse =
+        sender != SENT_BEFORE
+            && request.id.kind() == Kind.ONE_PHASE
+            && !request.transaction.priority().reserves(); // only the log makes a reservation
+    byte[] claimed = mayRefuse ? claims.keptFrom(sender, request) : null;
+    return claimed == null
+        ? tail.enter(request, mayRefuse)
+        : new Tail.Refusal(new Outcome.Locked(claimed, CLAIM), null);
+  }
+
+  /**
+   * An attempt of an admitted request has ended.
+   *
+   * @param outcome null if it is not known
+   */
+  public void ended(PendingRequest request, @Nullable Outcome outcome) {
+    tail.answered(request, outcome);
+    if (outcome instanceof Outcome.Committed || outcome instanceof Outcome.Prepared) {
+      holds.end(request.transaction.priority().since());
+    }
+  }
+}

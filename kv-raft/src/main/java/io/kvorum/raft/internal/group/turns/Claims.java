@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.turns;
+
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Owner;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's side of turns: it grants each process its keys for a short time, in the order of the
+ * requests. The grants are in its memory only. Thread-safe; never blocks.
+ *
+ * <p>Invariants: (1) a key is granted to one claim at a time; (2) no claim passes an earlier one
+ * with which it shares a key; (3) a grant ends after {@link Turns#MAX_NANOS}, or with its process.
+ */
+final class Claims {
+
+  /** How long a process waits for a grant. */
+  static final long TIMEOUT_NANOS = 3 * Turns.MAX_NANOS;
+
+  /** The end of a claim with this number reports a conflict. */
+  static final long NO_CLAIM = 0;
+
+  private final HotKeys hotKeys;
+  private final Scheduler scheduler;
+
+  /* The process for which each key is kept. Changed under the lock of this. */
+  private final Map<ByteString, Long> owners = new ConcurrentHashMap<>();
+
+  // guarded by this; by their numbers, the earliest first
+  private final Map<Long, Claim> claims = new LinkedHashMap<>();
+
+  private static final class Claim {
+    final PeerRequest.Turn request;
+    final long arrived;
+    final CompletableFuture<PeerAnswer> grant = new CompletableFuture<>();
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    boolean isGranted;
+    long grantedAt;
+    @Nullable Future<?> lapse;
+
+    Claim(PeerRequest.Turn request, long arrived) {
+      this.request = request;
+      this.arrived = arrived;
+    }
+  }
+
+  Claims(HotKeys hotKeys, Scheduler scheduler) {
+    this.hotKeys = hotKeys;
+    this.scheduler = scheduler;
+  }
+
+  /** The first of these keys that is granted to another process; null if there is none. */
+  byte @Nullable [] keptFrom(long process, PendingRequest request) {
+    if (owners.isEmpty()) {
+      return null;
+    }
+    return Turns.keysOf(request.transaction.mutations(), request.transaction.readRanges())
+        .filter(key -> owners.getOrDefault(key, process) != process)
+        .findFirst()
+        .map(ByteString::toByteArray)
+        .orElse(null);
+  }
+
+  CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
+    if (request.step() == PeerRequest.Turn.Step.TAKE) {
+      Claim claim = add(request);
+      Runnable disown = asker.own(() -> end(request.number()));
+      CompletableFuture<Void> unused = claim.ended.thenRun(disown);
+      grantDue();
+      return claim.grant;
+    } else if (request.step() == PeerRequest.Turn.Step.END && request.number() == NO_CLAIM) {
+      hotKeys.countConflict(request.keys().get(0));
+    } else if (request.step() == PeerRequest.Turn.Step.END) {
+      end(request.number());
+    }
+    return CompletableFuture.completedFuture(new PeerAnswer.Done());
+  }
+
+  private synchronized Claim add(PeerRequest.Turn request) {
+    return claims.computeIfAbsent(request.number(), n -> new Claim(request, scheduler.nanos()));
+  }
+
+  private void end(long number) {
+    Claim claim;
+    synchronized (this) {
+      claim = claims.remove(number);
+      if (claim == null) {
+        return;
+      } else if (claim.isGranted) {
+        Turns.cancel(claim.lapse);
+        claim.request.keys().forEach(owners::remove);
+        hotKeys.countTurn(
+            claim.request.keys().get(0),
+            scheduler.nanos() - claim.grantedAt,
+            claim.grantedAt - claim.arrived + claim.request.ageNanos());
+      }
+    }
+    claim.grant.complete(new PeerAnswer.Done()); // every request is answered
+    claim.ended.complete(true);
+    grantDue();
+  }
+
+  private void grantDue() {
+    List<Claim> granted = new ArrayList<>();
+    synchronized (this) {
+      long now = scheduler.nanos();
+      Set<ByteString> taken = new HashSet<>();
+      for (Claim claim : claims.values()) {
+        if (isFirst(claim.request.keys(), taken) && !claim.isGranted) {
+          claim.isGranted = true;
+          claim.grantedAt = now;
+          // A host that is paused or lost ends no connection, but it has stopped waiting.
+          long nanos = now - claim.arrived >= TIMEOUT_NANOS ? 0 : Turns.MAX_NANOS;
+          claim.lapse = scheduler.after(nanos, () -> end(claim.request.number()));
+          claim.request.keys().forEach(key -> owners.put(key, claim.request.process()));
+          granted.add(claim);
+        }
+      }
+    }
+    granted.forEach(claim -> claim.grant.complete(new PeerAnswer.Done()));
+  }
+
+  private static boolean isFirst(Collection<ByteString> keys, Set<ByteString> ofEarlier) {
+    boolean isFirst = Collections.disjoint(ofEarlier, keys);
+    ofEarlier.addAll(keys);
+    return isFirst;
+  }
+}

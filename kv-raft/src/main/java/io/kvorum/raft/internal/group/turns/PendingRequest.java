@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.turns;
+
+import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
+import io.kvorum.fsm.wire.TransactionRequest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A request in the {@link Tail}. A write that cannot conflict is a blind transaction here. */
+public final class PendingRequest {
+
+  static final long NOT_COMMITTED = Long.MAX_VALUE;
+
+  /** What a key costs in memory, beside its bytes. */
+  private static final int KEY_OVERHEAD = 64;
+
+  enum Kind {
+    WRITE,
+    ONE_PHASE,
+    /** A prepare that commits at once. */
+    DECISION,
+    /** Its writes take effect with a later {@link #COMMIT}. */
+    PREPARE,
+    COMMIT
+  }
+
+  /** A session with a sequence number, or the id of a transaction over several groups. */
+  record RequestName(Kind kind, long high, long low) {}
+
+  /**
+   * The last write of a key, and the updates that the log applies after it.
+   *
+   * @param write null: the updates meet the earlier value
+   */
+  record Change(@Nullable Mutation write, List<Update> updates) {}
+
+  final RequestName id;
+  final TransactionRequest transaction;
+  final NavigableMap<byte[], Change> changes = new TreeMap<>(Arrays::compareUnsigned);
+  final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+  /** A Bloom filter of the changed keys. */
+  private final long filter;
+
+  // guarded by the tail
+  long index; // of its entry, once a follower has appended it
+  long commitTs = NOT_COMMITTED;
+  boolean isDoomed;
+
+  final long bytes;
+
+  PendingRequest(RequestName id, TransactionRequest transaction) {
+    this.id = id;
+    this.transaction = transaction;
+    this.bytes = bytesOf(transaction);
+    for (Mutation write : transaction.mutations()) {
+      changes.put(write.key(), new Change(write, new ArrayList<>()));
+    }
+    for (Update update : transaction.updates()) {
+      changes
+          .computeIfAbsent(update.key(), key -> new Change(null, new ArrayList<>()))
+          .updates()
+          .add(update);
+    }
+    long bits = 0;
+    for (byte[] key : changes.keySet()) {
+      bits |= bitsOf(key);
+    }
+    this.filter = bits;
+  }
+
+  static long bytesOf(TransactionRequest transaction) {
+    long bytes = (long) KEY_OVERHEAD * transaction.readRanges().size();
+    for (Mutation write : transaction.mutations()) {
+      bytes += KEY_OVERHEAD + TailView.size(write);
+    }
+    for (Update update : transaction.updates()) {
+      bytes += KEY_OVERHEAD + update.key().length + update.value().length;
+    }
+    for (byte[] key : transaction.readKeys()) {
+      bytes += KEY_OVERHEAD + key.length;
+    }
+    return bytes;
+  }
+
+  static long bitsOf(byte[] key) {
+    int hash = Arrays.hashCode(key) * 0x9E3779B9;
+    return 1L << (hash >>> 26) | 1L << (hash >>> 20);
+  }
+
+  /**
+   * Null if the request leaves the key alone.
+   *
+   * @param bits {@link #bitsOf} the key
+   */
+  @Nullable Change changeOf(byte[] key, long bits) {
+    return (filter & bits) == bits ? changes.get(key) : null;
+  }
+
+  boolean isBlind() {
+    return transaction.startTs() == TransactionRequest.BLIND;
+  }
+
+  /** The snapshot that it has read; {@link TransactionRequest#BLIND} if it has read none. */
+  public long startTs() {
+    return transaction.startTs();
+  }
+
+  /** One of the keys that it changes; there must be one. */
+  public byte[] firstKey() {
+    return changes.firstKey();
+  }
+
+  /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */
+  public CompletableFuture<Boolean> ended() {
+    return ended.copy();
+  }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.group.turns;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.ConflictKind;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.runtime.ManualClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a replica predicts of its log. All transactions begin at the timestamp 10. */
+final class TailTest {
+
+  private static final long START = 10;
+  private static final byte[] A = {'a'};
+  private static final byte[] B = {'b'};
+  private static final Outcome CONFLICT = new Outcome.Conflict(ConflictKind.READ, A);
+
+  private final ManualClock clock = new ManualClock();
+  private final Tail tail = new Tail(clock.scheduler());
+  private long sequence;
+
+  @BeforeEach
+  void meetAConflict() {
+    tail.followsLog();
+    carryOut(1, put(A, 0), CONFLICT);
+  }
+
+  private Request once(Request request) {
+    return new Request.Once(1, ++sequence, 0, request);
+  }
+
+  private static Mutation write(byte[] key, int value) {
+    return Mutation.put(key, new byte[] {(byte) value});
+  }
+
+  private static TransactionRequest transaction(Mutation write, Mutation... assumed) {
+    List<byte[]> read = List.of(assumed).stream().map(Mutation::key).toList();
+    return new TransactionRequest(
+        START, List.of(write), read, List.of(), List.of(), List.of(), List.of(assumed));
+  }
+
+  private Request put(byte[] key, int value, Mutation... assumed) {
+    return once(new Request.OnePhase(transaction(write(key, value), assumed)));
+  }
+
+  private PendingRequest parse(Request request) {
+    return Objects.requireNonNull(tail.parse(request));
+  }
+
+  private boolean admits(Request request) {
+    return tail.enter(parse(request), true) == null;
+  }
+
+  private void carryOut(long index, Request request, Outcome outcome) {
+    tail.carriedOut(index, List.of(request), List.of(outcome));
+    tail.applied();
+  }
+
+  private @Nullable Mutation seen(byte[] key) {
+    return tail.viewAt(START).stateOf(key, Mutation.Delete::new);
+  }
+
+  @Test
+  void aRequestPassesIfItAssumesTheLastWriteOfEachOfItsKeys() {
+    assertThat(admits(put(A, 1))).isTrue();
+    assertThat(admits(put(A, 2))).isFalse();
+    assertThat(admits(put(A, 2, write(A, 1)))).isTrue();
+    assertThat(admits(put(B, 1, write(A, 1)))).as("an earlier write").isFalse();
+    assertThat(admits(put(B, 1, write(B, 7)))).as("a write that never came").isFalse();
+    assertThat(seen(A)).isEqualTo(write(A, 2));
+    assertThat(seen(B)).isNull();
+  }
+
+  @Test
+  void readsAndScansMeetPlainWritesButAdditionsMeetNothing() {
+    assertThat(admits(once(new Request.Write(List.of(), List.of(Update.add(A, 1)))))).isTrue();
+    List<Mutation> other = List.of(write(B, 1));
+    for (TransactionRequest doomed :
+        List.of(
+            new TransactionRequest(START, other, List.of(A), List.of()),
+            new TransactionRequest(START, other, List.of(), List.of(KeyRange.prefix(A))))) {
+      assertThat(admits(once(new Request.OnePhase(doomed)))).isFalse();
+    }
+    var adds =
+        new TransactionRequest(
+            START, other, List.of(), List.of(), List.of(), List.of(Update.add(A, 1)));
+    assertThat(admits(once(new Request.OnePhase(adds)))).isTrue();
+  }
+
+  @Test
+  void aCommitShowsAboveEarlierSnapshotsOnly() {
+    Request first = put(A, 1);
+    PendingRequest pending = parse(first);
+    assertThat(tail.enter(pending, true)).isNull();
+    tail.carriedOut(2, List.of(first), List.of(new Outcome.Committed(11)));
+    assertThat(pending.ended()).as("before it can be read").isNotDone();
+    tail.applied();
+
+    assertThat(pending.ended()).isDone();
+    assertThat(seen(A)).isEqualTo(write(A, 1));
+    assertThat(tail.viewAt(11).isEmpty()).isTrue();
+    assertThat(admits(put(A, 2))).isFalse();
+  }
+
+  @Test
+  void aFailureTakesItsDependentsAlongAndLeavesOpenViewsAlone() {
+    Request first = put(A, 1);
+    assertThat(admits(first) && admits(put(B, 1, write(A, 1)))).isTrue();
+    TailView before = tail.viewAt(START);
+
+    carryOut(2, first, CONFLICT);
+
+    assertThat(tail.viewAt(START).isEmpty()).isTrue();
+    assertThat(before.has(A) && before.has(B)).isTrue();
+  }
+
+  @Test
+  void anAppendedRequestComesBeforeTheOwnOnes() {
+    Request own = put(A, 1);
+    assertThat(admits(own) && admits(put(B, 1, write(A, 1)))).isTrue();
+
+    tail.appended(2, Commands.of(put(A, 5)));
+    assertThat(seen(A)).isEqualTo(write(A, 5));
+    assertThat(seen(B)).isNull();
+
+    tail.appended(3, Commands.of(own));
+    assertThat(seen(A)).isEqualTo(write(A, 5));
+  }
+
+  @Test
+  void aTruncatedRequestLeavesWithTheEntryThatReplacesIt() {
+    tail.appended(2, Commands.of(put(A, 5)));
+    PendingRequest truncated = Objects.requireNonNull(tail.lastWriter(key -> true));
+
+    carryOut(2, put(B, 1), new Outcome.Committed(11));
+
+    assertThat(seen(A)).isNull();
+    assertThat(seen(B)).isEqualTo(write(B, 1));
+    assertThat(truncated.ended()).isDone();
+  }
+
+  @Test
+  void aWriteThatTheTailCannotHoldHidesAllThatMayDependOnIt() {
+    assertThat(admits(put(A, 1))).isTrue();
+    Request delete = once(new Request.DeletePrefix(B, null));
+
+    tail.appended(2, Commands.of(delete));
+    assertThat(seen(A)).isNull();
+    carryOut(2, delete, new Outcome.Committed(11));
+
+    assertThat(tail.viewAt(11).isEmpty()).isTrue();
+    assertThat(tail.isWhole()).isFalse();
+  }
+
+  @Test
+  void aPreparedTransactionShowsFromItsCommitOn() {
+    TransactionId id = new TransactionId(1, 2);
+    Request prepare = new Request.Prepare(id, transaction(write(A, 1)), 1_000);
+    carryOut(2, prepare, new Outcome.Prepared(11, 1_000));
+    assertThat(seen(A)).isNull();
+
+    assertThat(admits(new Request.Commit(id))).isTrue();
+    assertThat(seen(A)).isEqualTo(write(A, 1));
+  }
+
+  @Test
+  void aClientSeesItsWritesOnlyOnTheirOwnSnapshot() {
+    Tail client = new Tail(clock.scheduler());
+    client.keep();
+    assertThat(client.enter(parse(put(A, 1)), true)).isNull();
+
+    assertThat(client.viewAt(START).has(A)).isTrue();
+    assertThat(client.viewAt(START + 1).has(A)).isFalse();
+  }
+
+  @Test
+  void theTailIsBoundedAndEndsWithTheConflicts() {
+    int fit = 0;
+    for (int i = 0; i < 100; i++) {
+      byte[] key = {(byte) i};
+      Request write = new Request.Write(List.of(Mutation.put(key, new byte[100_000])));
+      assertThat(admits(once(write))).isTrue();
+      fit += tail.viewAt(START).has(key) ? 1 : 0;
+    }
+    assertThat(fit).isEqualTo(Tail.MAX_BYTES / 100_065);
+
+    clock.advance(Duration.ofSeconds(20));
+
+    assertThat(tail.isKept()).isFalse();
+    assertThat(tail.lastWriter(key -> true)).isNull();
+    assertThat(clock.hasTasks()).isFalse();
+  }
+}
