@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. The replicated record of a reservation is small: it joins many keys into
- * ranges, cuts long keys to a prefix, and includes the counters that the call only adds to. The leader sees each request before the log does, so it can
- * remember the exact keys. It gives the oldest possible priority to a transaction that touches none
- * of them. That decision is part of the log entry, so replicas of every release apply it alike.
+ * ranges, cuts long keys to a prefix, and includes the counters that the call only adds to. The
+ * leader sees each request before the log does, so it can remember the exact keys. It gives the
+ * oldest possible priority to a transaction that touches none of them. That decision is part of the
+ * log entry, so replicas of every release apply it alike.
  *
  * Priorities affect fairness only, so this memory may be wrong. It keeps a reservation for its whole
  * duration, also after the commit. It misses those of an earlier leader and of staged requests.

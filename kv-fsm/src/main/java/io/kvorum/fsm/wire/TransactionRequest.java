@@ -106,12 +106,6 @@ public record TransactionRequest(
     return mutations.isEmpty() && updates.isEmpty();
   }
 
-  /** This transaction on top of the writes of others, with these mutations and read keys. */
-  public TransactionRequest assuming(List<Mutation> writes, List<Mutation> own, List<byte[]> read) {
-    return new TransactionRequest(
-        startTs, own, read, readRanges, copies, updates, writes, priority);
-  }
-
   @Override
   public boolean equals(Object o) {
     return o instanceof TransactionRequest other

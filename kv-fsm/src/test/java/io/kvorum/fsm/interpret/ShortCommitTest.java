@@ -92,7 +92,16 @@ final class ShortCommitTest {
     assertThat(
             log.play(
                 new Request.Prepare(
-                    FIRST, before.assuming(List.of(assumed), before.mutations(), List.of(KEY)), 0)))
+                    FIRST,
+                    new TransactionRequest(
+                        before.startTs(),
+                        before.mutations(),
+                        List.of(KEY),
+                        before.readRanges(),
+                        List.of(),
+                        before.updates(),
+                        List.of(assumed)),
+                    0)))
         .isEqualTo(new Outcome.Prepared(log.store.lastCommitTs(), 4_000));
   }
 

@@ -202,7 +202,7 @@ public final class GroupWrites {
   }
 
   public Submitted submit(Request request, ByteString encoded, Deadline deadline) {
-    PendingWrite write = carryOut(request, encoded, deadline);
+    PendingWrite write = carryOut(request, encoded, false, deadline);
     return new Submitted(deadline, write::giveUp, write.reply().thenApply(this::committed));
   }
 
@@ -232,16 +232,23 @@ public final class GroupWrites {
    */
   public PendingWrite carryOut(Request request, Deadline deadline) {
     // Encoded now: the caller may change its arrays later.
-    return carryOut(request, Commands.request(request), deadline);
+    return carryOut(request, Commands.request(request), false, deadline);
   }
 
-  private PendingWrite carryOut(Request request, ByteString encoded, Deadline deadline) {
+  /** As {@link #carryOut}, for a body that can run again: a mere prediction may refuse its run. */
+  public PendingWrite commitRun(Request.OnePhase run, Deadline deadline) {
+    return carryOut(run, Commands.request(run), true, deadline);
+  }
+
+  private PendingWrite carryOut(
+      Request request, ByteString encoded, boolean isRun, Deadline deadline) {
     if (StagedWrite.isNeeded(request, encoded, limits)) {
       return new StagedWrite(
               submitter, limits, encoded, request instanceof Request.Received, deadline)
           .begin(conditionOf(request));
     }
-    return submitter.write(encoded, conditionOf(request), deadline);
+    boolean mayBeRefused = isRun || !(request instanceof Request.OnePhase);
+    return submitter.write(encoded, conditionOf(request), mayBeRefused, deadline);
   }
 
   /** See {@link GroupClient#urgently}. */

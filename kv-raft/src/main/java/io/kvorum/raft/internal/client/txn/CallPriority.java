@@ -38,10 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class CallPriority {
 
   /** After this many lost runs the call reserves its keys. */
-  private static final int LOSSES = 3;
-
-  /** A call whose runs take this long has time for few of them, so one loss is enough. */
-  private static final long SLOW_MILLIS = 500;
+  private static final int LOSSES_TO_RESERVE = 3;
 
   /** After this many conflicts in a row, or conflicts for this long, a reservation is of no use. */
   private static final int RESERVED_LOSSES = 6;
@@ -58,7 +55,7 @@ public final class CallPriority {
   private long since;
 
   private int losses;
-  private int lossesToReserve = LOSSES;
+  private int lossesToReserve = LOSSES_TO_RESERVE;
   private int reservedLosses;
   private long reservedNanos; // when the first of these was
 
@@ -74,27 +71,22 @@ public final class CallPriority {
    * The priority of a run that is about to be submitted to these groups.
    *
    * @param startTs the newest of its snapshots
-   * @param runMillis how long its body took
    */
-  public synchronized Priority of(Collection<GroupClient> groups, long startTs, long runMillis) {
+  public synchronized Priority of(Collection<GroupClient> groups, long startTs) {
     if (since == 0) { // random logical bits tell the calls of one millisecond apart
       since =
           LogTime.ofMillis(LogTime.millisOf(startTs))
               + scheduler.random().nextLong(1, LogTime.ofMillis(1));
     }
-    if (losses > 0 && runMillis >= SLOW_MILLIS) {
-      losses = Math.max(losses, LOSSES);
-    }
-
     if (reserves()) {
       groups.forEach(group -> reserved.put(group.number(), group));
     }
     return new Priority(since, reserves());
   }
 
-  /** Counts a lost run of a call that is starving. */
-  synchronized void lost() {
-    losses++;
+  /** Counts a lost run of a call that is starving. A slow call has time for few runs. */
+  synchronized void lost(boolean isSlow) {
+    losses = Math.max(losses + 1, isSlow ? LOSSES_TO_RESERVE : 0);
   }
 
   /** The call gets no turn in time, so its next run reserves. */

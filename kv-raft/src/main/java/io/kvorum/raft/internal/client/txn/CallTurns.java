@@ -106,9 +106,8 @@ final class CallTurns<S, V extends TransactionAttempt> {
   void lost(V run, long bodyNanos, @Nullable TransactionId holder) {
     boolean toClaim = Arbiter.CLAIM.equals(holder);
     standing = standing.afterLoss(bodyNanos, toClaim, backend.parts(run).size() > 1);
-    // A claim does no harm to a call that can wait for its own.
-    if (holder == null ? standing.isStarving() : !standing.fitsTurn() && toClaim) {
-      priority.lost();
+    if (standing.isSlow() || (standing.isStarving() && holder == null)) {
+      priority.lost(standing.isSlow());
     }
   }
 

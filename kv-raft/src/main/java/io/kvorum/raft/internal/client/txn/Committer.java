@@ -19,7 +19,7 @@ public interface Committer<V> {
    * Completes, and never fails, once the last run has sent all its requests: any later request is
    * ordered after them. Also if the run has failed.
    */
-  default CompletableFuture<Boolean> sent() {
+  default CompletableFuture<?> sent() {
     return CompletableFuture.completedFuture(true);
   }
 

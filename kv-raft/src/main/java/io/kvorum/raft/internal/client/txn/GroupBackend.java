@@ -156,8 +156,7 @@ public final class GroupBackend
         return tooOld;
       }
       TransactionRequest part = run.request();
-      Priority rank = priority.of(List.of(group), part.startTs(), run.millisOpen());
-
+      Priority rank = priority.of(List.of(group), part.startTs());
       return new TransactionPart(group, run, threads)
           .commitAlone(
               wasRefused ? part.with(rank) : part, // a first run needs no age

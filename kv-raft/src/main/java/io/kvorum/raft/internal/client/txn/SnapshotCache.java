@@ -130,14 +130,6 @@ final class SnapshotCache {
     return known.containsKey(ByteBuffer.wrap(key));
   }
 
-  /** The commit timestamp of a cached value; 0 if there is none, or it is not known. */
-  long commitTs(byte[] key) {
-    return known
-        .getOrDefault(ByteBuffer.wrap(key), Optional.empty())
-        .map(StoredEntry::commitTs)
-        .orElse(0L);
-  }
-
   List<KeyValue> scan(KeyRange range, boolean reverse, int limit) {
     List<KeyValue> found = new ArrayList<>();
     Result result = new Result(MAX_SCANNED);

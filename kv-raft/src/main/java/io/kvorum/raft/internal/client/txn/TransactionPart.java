@@ -60,7 +60,7 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
    */
   public GroupWrites.Submitted commitAlone(
       TransactionRequest request, Consumer<Outcome> ended, Deadline deadline) {
-    PendingWrite write = group.writes().carryOut(new Request.OnePhase(request), deadline);
+    PendingWrite write = group.writes().commitRun(new Request.OnePhase(request), deadline);
     CompletableFuture<Commit> commit =
         write
             .reply()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.turns;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -42,6 +43,11 @@ public final class PendingRequest {
 
   final RequestName id;
   final TransactionRequest transaction;
+  final long bytes;
+
+  /** Whether only the store can tell that it takes effect. */
+  final boolean isConditional;
+
   final NavigableMap<byte[], Change> changes = new TreeMap<>(Arrays::compareUnsigned);
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
@@ -53,12 +59,11 @@ public final class PendingRequest {
   long commitTs = NOT_COMMITTED;
   boolean isDoomed;
 
-  final long bytes;
-
   PendingRequest(RequestName id, TransactionRequest transaction) {
     this.id = id;
     this.transaction = transaction;
     this.bytes = bytesOf(transaction);
+    this.isConditional = transaction.updates().stream().anyMatch(one -> !one.kind().isNumeric());
     for (Mutation write : transaction.mutations()) {
       changes.put(write.key(), new Change(write, new ArrayList<>()));
     }
@@ -76,7 +81,13 @@ public final class PendingRequest {
   }
 
   static long bytesOf(TransactionRequest transaction) {
-    long bytes = (long) KEY_OVERHEAD * transaction.readRanges().size();
+    long bytes = 0;
+    for (KeyRange range : transaction.readRanges()) {
+      bytes += KEY_OVERHEAD + lengthOf(range.start()) + lengthOf(range.end());
+    }
+    for (Mutation write : transaction.assumed()) {
+      bytes += KEY_OVERHEAD + TailView.size(write);
+    }
     for (Mutation write : transaction.mutations()) {
       bytes += KEY_OVERHEAD + TailView.size(write);
     }
@@ -87,6 +98,10 @@ public final class PendingRequest {
       bytes += KEY_OVERHEAD + key.length;
     }
     return bytes;
+  }
+
+  private static int lengthOf(byte @Nullable [] bound) {
+    return bound == null ? 0 : bound.length;
   }
 
   static long bitsOf(byte[] key) {

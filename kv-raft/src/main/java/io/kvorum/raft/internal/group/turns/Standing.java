@@ -51,6 +51,11 @@ public record Standing(
     return losses > LOSSES;
   }
 
+  /** Whether it has time for so few runs that it must reserve at once. */
+  public boolean isSlow() {
+    return bodyNanos >= Turns.MAX_NANOS / 2;
+  }
+
   /** A body that takes longer than a turn would hold up other callers, and gain nothing. */
   public boolean fitsTurn() {
     return bodyNanos < Turns.MAX_NANOS;

@@ -184,7 +184,9 @@ public final class Tail {
   }
 
   private static boolean isLive(PendingRequest request) {
-    return !request.isDoomed && request.id.kind() != Kind.PREPARE;
+    return !request.isDoomed
+        && request.id.kind() != Kind.PREPARE
+        && (!request.isConditional || request.commitTs != NOT_COMMITTED);
   }
 
   /* The writes above a snapshot, the newest first, without the open ones from an index on. */
@@ -369,7 +371,7 @@ public final class Tail {
   /* Takes an open request out, and keeps it if it has committed. */
   private void finish(PendingRequest request, long ts) {
     boolean commits = ts != NOT_COMMITTED;
-    isReordered |= request.isDoomed == commits;
+    isReordered |= (request.isDoomed || request.isConditional) == commits;
     open.remove(request);
     if (commits) {
       request.commitTs = ts;

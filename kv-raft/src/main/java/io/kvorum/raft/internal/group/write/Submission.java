@@ -89,7 +89,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /**
    * @param content a request if it is to be numbered, else a command
-   * @param firstSendBy of a forwarded command, see {@link Arbiter#admit}
+   * @param firstSendBy see {@link Arbiter#admit}
    * @param left called once, when the command is not in flight any more
    */
   Submission(
@@ -131,7 +131,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /** For the next attempt, see {@link Arbiter#admit}. */
   long sender() {
-    return kind == Kind.NUMBERED && !progress.mayBeInLog() ? arbiter().process() : firstSendBy;
+    return progress.mayBeInLog() ? Arbiter.SENT_BEFORE : firstSendBy;
   }
 
   void start() {

@@ -134,9 +134,19 @@ public final class Submitter {
    * @throws io.kvorum.api.OverloadedException if too much is under way
    */
   public PendingWrite write(ByteString request, Condition condition, Deadline deadline) {
+    return write(request, condition, true, deadline);
+  }
+
+  /**
+   * As {@link #write(ByteString, Condition, Deadline)}.
+   *
+   * @param mayBeRefused false: a transaction goes to the log, whatever the {@link Arbiter} predicts
+   */
+  public PendingWrite write(
+      ByteString request, Condition condition, boolean mayBeRefused, Deadline deadline) {
     int bytes = request.size() + CommandPart.NUMBER_BYTES;
-    return admit(
-        Submission.Kind.NUMBERED, request, bytes, condition, Arbiter.SENT_BEFORE, deadline);
+    long sender = mayBeRefused ? arbiter.process() : Arbiter.SENT_BEFORE;
+    return admit(Submission.Kind.NUMBERED, request, bytes, condition, sender, deadline);
   }
 
   /**

@@ -13,7 +13,9 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Routers;
+import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.group.turns.Tail;
+import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,19 +52,25 @@ final class LostPendingWriteTest {
     node.close();
   }
 
-  /* The write is lost while the first run is under way. */
-  private byte[] call(Function<Transaction, byte[]> read, Function<Transaction, ?> rest) {
+  /* Returns the step that takes the write out of the tail. */
+  private Runnable showWrite() {
     Request lost = new Request.Once(1, 1, 0, new Request.Write(List.of(Mutation.put(KEY, LOST))));
     tail.carriedOut(0, List.of(lost), List.of(new Outcome.Conflict(ConflictKind.READ, KEY)));
     long next = kv.put(KEY, STORED).position().index() + 1;
     tail.appended(next + 10, Commands.of(lost));
+    return () -> tail.carriedOut(next, List.of(lost), List.of(new Outcome.Fenced()));
+  }
+
+  /* The write is lost while the first run is under way. */
+  private byte[] call(Function<Transaction, byte[]> read, Function<Transaction, ?> rest) {
+    Runnable lose = showWrite();
     List<byte[]> seen = new ArrayList<>();
     byte[] result =
         kv.transact(
             tx -> {
               byte[] value = read.apply(tx);
               seen.add(value);
-              tail.carriedOut(next, List.of(lost), List.of(new Outcome.Fenced()));
+              lose.run();
               tx.onCommit(commit -> assertThat(value).isEqualTo(STORED));
               Object unused = rest.apply(tx);
               return value;
@@ -88,6 +96,20 @@ final class LostPendingWriteTest {
   void aResultWithoutACommitComesFromCommittedState() {
     assertThat(call(LostPendingWriteTest::get, tx -> true)).isEqualTo(STORED);
     assertThat(call(LostPendingWriteTest::scan, tx -> true)).isEqualTo(STORED);
+  }
+
+  @Test
+  void itFailsNoConditionOutsideABody() {
+    Runnable lose = showWrite();
+    long since = kv.readTimestamp();
+    try {
+      ((KvClient) kv)
+          .putStreamIfUnchanged(
+              new Mutation.Put(KEY, new byte[0], 0), new ByteArrayInputStream(COPY), () -> since);
+    } finally {
+      lose.run();
+    }
+    assertThat(kv.get(KEY)).isEqualTo(COPY);
   }
 
   @Test

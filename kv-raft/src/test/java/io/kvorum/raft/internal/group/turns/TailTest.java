@@ -101,6 +101,16 @@ final class TailTest {
   }
 
   @Test
+  void aConditionalWriteCountsOnceItHasCommitted() {
+    Request write = once(new Request.Write(List.of(), List.of(Update.putIfAbsent(A, B))));
+    assertThat(admits(write) && admits(put(A, 1))).isTrue();
+
+    carryOut(2, write, new Outcome.Updated(11, true, List.of()));
+
+    assertThat(seen(A)).isEqualTo(Mutation.put(A, B));
+  }
+
+  @Test
   void aCommitShowsAboveEarlierSnapshotsOnly() {
     Request first = put(A, 1);
     PendingRequest pending = parse(first);

@@ -56,11 +56,7 @@ public final class Contender implements Committer<DistributedTransaction> {
     Priority rank =
         priority.of(
             parts.keySet().stream().map(Shard::access).toList(),
-            parts.values().stream().mapToLong(TransactionRequest::startTs).max().orElseThrow(),
-            run.parts().values().stream()
-                .mapToLong(OpenTransaction::millisOpen)
-                .max()
-                .orElseThrow());
+            parts.values().stream().mapToLong(TransactionRequest::startTs).max().orElseThrow());
     parts.replaceAll((shard, part) -> part.with(rank));
     return followed(
         parts.size() == 1 ? inOnePhase(run, parts, deadline) : inTwoPhases(run, parts, deadline),
