@@ -315,10 +315,11 @@ final class HotKeyTest {
               .transactAsync(
                   tx -> {
                     lateRuns.addAndGet(System.nanoTime() - halfTime > 0 ? 1 : 0);
+                    long offset = increment(tx, key); // first: it takes a sharded run's snapshot
                     LockSupport.parkNanos(work.toNanos());
-                    return increment(tx, key);
+                    return offset;
                   })
-              .handle((offset, error) -> Optional.ofNullable(error)));
+              .handle((done, error) -> Optional.ofNullable(error)));
     }
     List<Throwable> errors = ends.stream().flatMap(end -> end.join().stream()).toList();
 

@@ -159,7 +159,7 @@ public final class GroupBackend
       Priority rank = priority.of(List.of(group), part.startTs());
       return new TransactionPart(group, run, threads)
           .commitAlone(
-              wasRefused ? part.with(rank) : part, // a first run needs no age
+              wasRefused || rank.reserves() ? part.with(rank) : part, // a first run needs no age
               this::ended,
               deadline);
     }
