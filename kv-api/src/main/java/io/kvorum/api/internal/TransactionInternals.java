@@ -28,6 +28,9 @@ public interface TransactionInternals extends CommitListeners {
   /** As {@link #prefetch}, for a key and its target, see {@link ListingReads#getAllWithTarget}. */
   void prefetchWithTarget(byte[] key, byte[] targetPrefix, List<byte[]> optional);
 
+  /** Whether the body sees a write of this key that has not committed yet, and may be lost. */
+  boolean isPending(byte[] key);
+
   /** Whether a read of this key would ask another node. */
   boolean needsRequest(byte[] key);
 

@@ -146,7 +146,7 @@ public final class IndexLookup implements ListingIndex {
   }
 
   private Schema schemaWithIndex(byte @Nullable [] storedSchema) {
-    Schema schema = table.schema.parse(storedSchema).checkHasAllRows();
+    Schema schema = table.schema.parseUnconfirmed(storedSchema).checkHasAllRows();
     if (!index.equals(schema.indexes.get(index.name()))) {
       throw dropped(table, index.name());
     }

@@ -60,7 +60,7 @@ public record ReadCheck(RowStore table) {
         readerOf(null, null).entries(List.of(table.rowKey(primaryKey), table.schemaKey));
     KeyValue row = found.get(0);
     if (row == null) {
-      table.schema.checkEntry(found.get(1));
+      table.schema.checkEntry(found.get(1), false);
       return null;
     }
     return byKey(null, null, () -> rows.decode(primaryKey, row.value()), any -> true);

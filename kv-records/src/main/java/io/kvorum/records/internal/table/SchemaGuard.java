@@ -32,8 +32,11 @@ public final class SchemaGuard {
   /** The last schema that was found to have them. */
   private volatile Schema lastWritable;
 
-  /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
+  /** Never that of a pending write, which may be lost. */
   private volatile Schema lastSeen;
+
+  /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
+  private volatile Schema lastParsed;
 
   /**
    * A bit for each of the last eight reads of a row that missed it. Only a hint, so it may race.
@@ -50,6 +53,7 @@ public final class SchemaGuard {
     schemaKey = Schema.key(name);
     opened = schema.resumed();
     lastWritable = opened;
+    lastParsed = schema;
     lastSeen = schema;
   }
 
@@ -76,15 +80,25 @@ public final class SchemaGuard {
 
   /** The schema that a transaction sees. The caller must not change it. */
   Schema read(Transaction tx) {
-    return parse(tx.get(schemaKey));
+    byte[] stored = tx.get(schemaKey);
+    return tx.internals().isPending(schemaKey) ? parseUnconfirmed(stored) : parse(stored);
   }
 
   /** The schema with these bytes. The caller must not change it. */
   Schema parse(byte @Nullable [] stored) {
-    Schema schema = lastSeen;
-    if (!schema.wasReadFrom(stored)) {
-      schema = schema.reread(stored);
+    Schema schema = parseUnconfirmed(stored);
+    if (!schema.equals(lastSeen)) {
       lastSeen = schema;
+    }
+    return schema;
+  }
+
+  /** As {@link #parse}, for bytes that may be those of a pending write. */
+  Schema parseUnconfirmed(byte @Nullable [] stored) {
+    Schema schema = lastParsed;
+    if (!schema.wasReadFrom(stored)) {
+      schema = lastSeen.reread(stored);
+      lastParsed = schema;
     }
     return schema.checkOpen();
   }
@@ -94,10 +108,14 @@ public final class SchemaGuard {
    * closed table, and may see a moment before the table existed.
    */
   Schema checkRead(RangeReader reader) {
-    return checkEntry(reader.entries(List.of(schemaKey)).get(0));
+    KeyValue entry = reader.entries(List.of(schemaKey)).get(0);
+    return checkEntry(
+        entry,
+        reader instanceof RangeReader.OfTransaction of
+            && of.transaction().internals().isPending(schemaKey));
   }
 
-  Schema checkEntry(@Nullable KeyValue entry) {
+  Schema checkEntry(@Nullable KeyValue entry, boolean isPending) {
     Schema seen = lastSeen;
     byte[] stored = entry == null ? null : entry.value();
     if (seen.wasReadFrom(stored)) {
@@ -110,7 +128,7 @@ public final class SchemaGuard {
         throw seen.deleted();
       }
       return seen;
-    } else if (!schema.describe().isClosed()) {
+    } else if (!isPending && !schema.describe().isClosed()) {
       lastSeen = schema;
     }
     return schema.checkHasAllRows();

@@ -195,6 +195,10 @@ public final class OpenTransaction extends TransactionAttempt {
     return readKeys.contains(key) || storeKeys.contains(key);
   }
 
+  boolean hasPending(byte[] key) {
+    return pending.has(key);
+  }
+
   boolean hasWritten(byte[] key) {
     return writes.containsKey(key) || deferred.containsKey(key);
   }

@@ -135,6 +135,11 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
     return listed.around(key) != null || partFor(key).hasRead(key);
   }
 
+  @Override
+  public final boolean isPending(byte[] key) {
+    return partFor(key).hasPending(key);
+  }
+
   abstract List<KeyValue> scan(KeyRange range, int limit, boolean reverse);
 
   @Override

@@ -239,10 +239,8 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     try {
       T result;
       try {
-
         result = body.apply(transaction);
         bodyNanos = deadline.ticker().nanos() - begun;
-
       } finally {
         transaction.end();
         expectedKeys = transaction.keysForNextRun();
