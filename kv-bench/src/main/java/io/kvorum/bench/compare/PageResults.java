@@ -28,8 +28,13 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
 
     /** The sentence below the table of a part. */
     String sentence(PagePart part) {
-      return "Measured on release %s, commit %s. To repeat it, run `./kv bench page --parts %s`."
-          .formatted(release, commit, part);
+      return "Measured on release "
+          + release
+          + ", commit "
+          + commit
+          + ". To repeat it, run `./kv bench page --parts "
+          + part
+          + "`.";
     }
 
     /** The release that a {@link #sentence} in this text names. */
