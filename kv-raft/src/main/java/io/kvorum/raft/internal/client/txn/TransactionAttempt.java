@@ -102,7 +102,9 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
       KeyRange range, boolean reverse) {
     thread.check();
     Map<OpenTransaction, Integer> marks = new HashMap<>();
-    partsFor(range).forEach((piece, part) -> marks.put(part, part.mark(piece)));
+    if (!range.isEmpty()) {
+      partsFor(range).forEach((piece, part) -> marks.put(part, part.mark(piece)));
+    }
     return rest -> {
       thread.check();
       if (marks.entrySet().stream()
