@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The snapshot of an export outlasts the store's retention. */
+/** An export of one range survives a reader that stalls beyond the store's retention. */
 @Tag("slow")
 @Timeout(300)
 final class SlowExportTest {
