@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench;
 
+import io.kvorum.api.KvException;
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.compare.CompareCommand;
 import io.kvorum.bench.compare.PageCommand;
+import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.failover.FailoverCommand;
 import io.kvorum.bench.fsync.FsyncCommand;
 import io.kvorum.bench.groups.GroupsCommand;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.soak.SoakCommand;
+import io.kvorum.testkit.process.ReplicaProcessException;
+import java.io.IOException;
 import java.io.PrintWriter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -64,10 +68,16 @@ public final class Bench extends BenchCommand implements Runnable {
   }
 
   private static int failed(Exception e, PrintWriter err) throws Exception {
-    if (!(e instanceof BenchmarkFailedException)) {
+    if (e instanceof BenchmarkFailedException
+        || e instanceof LoadFailedException
+        || e instanceof ReplicaProcessException
+        || e instanceof KvException) {
+      err.println("kv: " + e.getMessage());
+    } else if (e instanceof IOException) {
+      err.println("kv: the benchmark failed: " + e);
+    } else {
       throw e; // a bug: picocli prints its stack trace
     }
-    err.println("kv: " + e.getMessage());
     err.flush();
     return FAILED;
   }

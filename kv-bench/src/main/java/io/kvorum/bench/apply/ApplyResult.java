@@ -2,9 +2,8 @@
 package io.kvorum.bench.apply;
 
 import io.kvorum.api.SyncMode;
-import io.kvorum.bench.jmh.Scores;
-import io.kvorum.bench.plot.BarChart;
-import io.kvorum.bench.plot.BarChart.Bar;
+import io.kvorum.bench.plot.LineChart;
+import io.kvorum.bench.plot.LineChart.Series;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -27,22 +26,9 @@ record ApplyResult(String name, Score sync, Score nosync, Score nowal) {
   record Score(double mean, double error) {
 
     private String text() {
-      return Scores.text(mean, error);
+      String text = String.format(Locale.ROOT, "%,.0f", mean);
+      return Double.isNaN(error) ? text : text + String.format(Locale.ROOT, " +- %,.0f", error);
     }
-
-    private Bar bar() {
-      return new Bar(mean, error);
-    }
-  }
-
-  /** How many times faster nosync is. */
-  double nosyncRatio() {
-    return nosync.mean() / sync.mean();
-  }
-
-  /** How many times faster nowal is. */
-  double nowalRatio() {
-    return nowal.mean() / sync.mean();
   }
 
   /** Picks the rows of the table from the results of JMH. */
@@ -76,30 +62,22 @@ record ApplyResult(String name, Score sync, Score nosync, Score nowal) {
               row.sync.text(),
               row.nosync.text(),
               row.nowal.text(),
-              String.format(Locale.ROOT, "%.2f", row.nosyncRatio()),
-              String.format(Locale.ROOT, "%.2f", row.nowalRatio())));
+              String.format(Locale.ROOT, "%.2f", row.nosync.mean() / row.sync.mean()),
+              String.format(Locale.ROOT, "%.2f", row.nowal.mean() / row.sync.mean())));
     }
     return table.toString();
   }
 
-  /** The table as bars. */
-  static BarChart chart(String title, List<ApplyResult> rows) {
-    return new BarChart(
+  /** The table as a line for each mode. */
+  static LineChart chart(String title, List<ApplyResult> rows) {
+    return new LineChart(
         title,
         "entries/s",
-        List.of("sync", "nosync", "nowal"),
-        rows.stream()
-            .map(
-                row ->
-                    new BarChart.Group(
-                        row.name,
-                        String.format(
-                            Locale.ROOT,
-                            "nosync/sync %.2f, nowal/sync %.2f",
-                            row.nosyncRatio(),
-                            row.nowalRatio()),
-                        List.of(row.sync.bar(), row.nosync.bar(), row.nowal.bar())))
-            .toList());
+        rows.stream().map(ApplyResult::name).toList(),
+        List.of(
+            new Series("sync", rows.stream().map(row -> row.sync.mean()).toList()),
+            new Series("nosync", rows.stream().map(row -> row.nosync.mean()).toList()),
+            new Series("nowal", rows.stream().map(row -> row.nowal.mean()).toList())));
   }
 
   private static ApplyResult of(String name, String method, Collection<RunResult> results) {

@@ -14,25 +14,21 @@ import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
+import io.kvorum.bench.jmh.RunFolders;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.PeerStart;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.tls.SelfSigned;
 import io.kvorum.bench.tpcc.Scale;
-import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.LocalDateTime;
-import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -42,7 +38,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** {@code kv bench compare}: starts the systems, measures them in turns, and reports. */
 @Command(
@@ -67,6 +62,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   @Mixin private LoadOptions options = new LoadOptions();
 
+  @Mixin private RunFolders folders = new RunFolders();
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
   @Option(
@@ -174,12 +170,6 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
               + " system kvorum-full always has 100. Default: ${DEFAULT-VALUE}.")
   private int rowsPercent = Scale.DEFAULT.percent();
 
-  @Option(
-      names = "--out",
-      paramLabel = "DIR",
-      description = "Folder for the results. Default: bench-out/compare-<time> here.")
-  private @Nullable Path out;
-
   /** The cases that replace the cases of the options; null for none. */
   private @Nullable Cases fixedCases;
 
@@ -194,7 +184,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException, InterruptedException {
     options.check();
     check("--warehouses", warehouses, 1, MAX_WAREHOUSES);
     check("--rows", rowsPercent, 1, 100);
@@ -214,21 +204,12 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       if (unavailable.isPresent()) {
         throw new BenchmarkFailedException(unavailable.get(), null);
       }
-      Path results = resultsFolder();
-      Path folder = options.newFolder("compare");
-      try {
-        CompareReport report = measure(program, folder, results);
-        report(report, results);
+      try (RunFolders.Places places = folders.prepare()) {
+        CompareReport report = measure(program, places.stores(), places.results());
+        report(report, places.results());
         report.requireConsistency();
         return 0;
-      } finally {
-        DurableFiles.deleteTree(folder);
       }
-    } catch (IOException e) {
-      throw new BenchmarkFailedException("the comparison failed: " + e, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
     }
   }
 
@@ -396,33 +377,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     Files.deleteIfExists(results.resolve(UNFINISHED));
     Files.writeString(results.resolve("report.html"), new HtmlReport(report).text());
     PrintWriter stdout = spec().commandLine().getOut();
-    stdout.println(report.machine());
-    stdout.println();
-    stdout.print(CompareTable.of(report));
-    stdout.println(report.device());
-    report.conditions().forEach(stdout::println);
-    stdout.println(report.method());
-    report.warmth().forEach(stdout::println);
-    report.tpccChecks().forEach(stdout::println);
-    report.notes().forEach(stdout::println);
+    stdout.println(report.text());
     stdout.println("results: " + results + " (report.html, compare.json, logs)");
     stdout.flush();
-  }
-
-  private Path resultsFolder() {
-    Path path = out;
-    if (path == null) {
-      String time =
-          LocalDateTime.now(ZoneId.systemDefault())
-              .format(DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT));
-      path = Path.of("bench-out", "compare-" + time);
-    }
-    try {
-      return Files.createDirectories(path).toRealPath();
-    } catch (IOException e) {
-      throw new ParameterException(
-          spec().commandLine(), "--out " + path + " cannot be used as a folder: " + e);
-    }
   }
 
   private PrintWriter err() {

@@ -8,7 +8,6 @@ import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -48,10 +47,6 @@ record CompareReport(
     List<String> notes) {
 
   static final String FILE = "compare.json";
-
-  CompareReport {
-    briefCases = Objects.requireNonNullElse(briefCases, List.of()); // older results have none
-  }
 
   /** The results of a system; empty if it was skipped. */
   Optional<SystemResult> of(PeerSystem system) {
@@ -151,5 +146,15 @@ record CompareReport(
             spread ? "; callers at all replicas" : ""));
     systems.forEach(system -> lines.add("  " + system.system() + ": " + system.delays()));
     return lines;
+  }
+
+  /** The table, between the machine and the conditions of the run. */
+  String text() {
+    List<String> lines = new ArrayList<>(conditions());
+    lines.add(method());
+    lines.addAll(warmth());
+    lines.addAll(tpccChecks());
+    lines.addAll(notes);
+    return machine + "\n\n" + CompareTable.of(this) + device + "\n" + String.join("\n", lines);
   }
 }

@@ -133,7 +133,7 @@ final class CompareTable {
    * The operations of the first system divided by those of this system; "-" if either completed
    * none.
    */
-  static String ratio(CompareReport report, SystemResult system, LoadCase load) {
+  private static String ratio(CompareReport report, SystemResult system, LoadCase load) {
     Optional<CaseResult> first = report.systems().get(0).of(load);
     Optional<CaseResult> it = system.of(load);
     if (first.isEmpty() || it.isEmpty() || it.get().perSecond() == 0) {
@@ -143,11 +143,11 @@ final class CompareTable {
   }
 
   /** A figure that not every system has. */
-  static String figure(Optional<Double> value) {
+  private static String figure(Optional<Double> value) {
     return value.map(v -> String.format(Locale.ROOT, v < 100 ? "%.1f" : "%,.0f", v)).orElse("-");
   }
 
-  static String rate(CaseResult result) {
+  private static String rate(CaseResult result) {
     String rate = String.format(Locale.ROOT, "%,.0f", result.perSecond());
     return result.errors() > 0 ? "!" + rate : rate;
   }

@@ -5,14 +5,10 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.CheckedOptions;
 import io.kvorum.bench.lists.ListCase;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** The workloads, their intensity and their duration. */
 final class LoadOptions extends CheckedOptions {
@@ -101,15 +97,6 @@ final class LoadOptions extends CheckedOptions {
       defaultValue = "1",
       description = "Of keys and values. Default: 1.")
   private long seed;
-
-  @Option(
-      names = "--dir",
-      paramLabel = "DIR",
-      defaultValue = ".",
-      description =
-          "Folder in which replicas are made and deleted again: it decides which disk is measured."
-              + " Default: here.")
-  private Path dir = Path.of(".");
 
   /** Refuses values that are not allowed. */
   void check() {
@@ -204,15 +191,5 @@ final class LoadOptions extends CheckedOptions {
   /** The seed of keys and values. */
   long seed() {
     return seed;
-  }
-
-  /** A new folder on the disk that is measured. */
-  Path newFolder(String name) {
-    try {
-      return Files.createTempDirectory(Files.createDirectories(dir).toRealPath(), name + "-");
-    } catch (IOException e) {
-      throw new ParameterException(
-          spec().commandLine(), "--dir " + dir + " cannot be used as a folder: " + e);
-    }
   }
 }

@@ -125,15 +125,11 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     }
     Path root = Path.of(tree);
     Path results = out != null ? out : Path.of("bench-out", trial ? "page-trial" : "page");
-    try {
-      if (!saved) {
-        measure(wantedParts(), root, results);
-      }
-      write(results, root, isDraft() ? results : root);
-      return 0;
-    } catch (IOException e) {
-      throw new BenchmarkFailedException("the page could not be generated: " + e, e);
+    if (!saved) {
+      measure(wantedParts(), root, results);
     }
+    write(results, root, isDraft() ? results : root);
+    return 0;
   }
 
   private void checkIfGiven(String option, @Nullable Integer value, int max) {
@@ -194,7 +190,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
             part,
             folder,
             limitSeconds(wanted.subList(i, wanted.size()), (System.nanoTime() - begin) / 1e9));
-      } catch (BenchmarkFailedException e) {
+      } catch (BenchmarkFailedException | IOException e) {
         say("part " + part + " failed: " + e.getMessage());
         failed.add(part);
       }

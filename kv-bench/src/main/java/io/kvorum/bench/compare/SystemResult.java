@@ -7,7 +7,6 @@ import io.kvorum.bench.driver.RoundResult;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,11 +36,6 @@ record SystemResult(
     List<Disturbance> disturbances,
     @Nullable TpccResult tpcc,
     List<Sample> samples) {
-
-  SystemResult {
-    disturbances = Objects.requireNonNullElse(disturbances, List.of()); // older results have none
-    samples = Objects.requireNonNullElse(samples, List.of());
-  }
 
   /** The first minute, if it had this load. */
   Optional<RoundResult> first(LoadCase load) {

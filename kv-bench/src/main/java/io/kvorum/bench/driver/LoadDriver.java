@@ -58,19 +58,6 @@ public final class LoadDriver {
   }
 
   /**
-   * One round.
-   *
-   * @throws LoadFailedException if requests did not end
-   */
-  public RoundResult round(LoadCase load, double seconds) throws InterruptedException {
-    if (load.workload().needsFilling()) {
-      fill(load.workload());
-      return part(load, seconds, 0).result();
-    }
-    return tally(load, seconds, 0).result(load, seconds);
-  }
-
-  /**
    * This target's part of a {@link SharedRound}.
    *
    * @param lagSeconds after which the round begins; 0 in a closed loop

@@ -5,15 +5,11 @@ import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
 import io.kvorum.bench.jmh.RunFolders;
-import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.process.ProcessCluster;
-import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,24 +66,13 @@ public final class FailoverCommand extends BenchCommand implements Callable<Inte
   @Mixin private EarlierRelease earlier = new EarlierRelease();
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException, InterruptedException {
     check("--tries", tries, 1, MAX_TRIES);
     check("--rounds", rounds, onlyRestart ? 1 : 0, MAX_TRIES);
     check("--rate", rate, 1, MAX_RATE);
     earlier.check(spec());
-    RunFolders.Places places = folders.prepare();
-    try {
-      Path folder = Files.createTempDirectory(places.stores(), "failover-");
-      try {
-        return report(measure(folder), places.results());
-      } finally {
-        DurableFiles.deleteTree(folder);
-      }
-    } catch (IOException | ReplicaProcessException e) {
-      throw new BenchmarkFailedException("the measurement failed: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
+    try (RunFolders.Places places = folders.prepare()) {
+      return report(measure(places.stores()), places.results());
     }
   }
 

@@ -7,7 +7,6 @@ import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.RunFolders;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.db.StoreIo;
@@ -76,12 +75,12 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
   private int seconds = 5;
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException, InterruptedException {
     check();
-    RunFolders.Places places = folders.prepare();
+
     StoreIo.enable();
     Map<FsyncCase, List<FsyncResult>> results = new LinkedHashMap<>();
-    try {
+    try (RunFolders.Places places = folders.prepare()) {
       Machine machine = Machine.here(FsyncProbe.medianMicros(places.stores()));
       BlockDevice device = BlockDevice.of(places.stores());
       for (int round = 0; round < rounds; round++) {
@@ -90,11 +89,6 @@ public final class FsyncCommand extends BenchCommand implements Callable<Integer
       report(
           new FsyncReport(machine, device.source(), rounds, seconds, medians(results)),
           places.results());
-    } catch (IOException e) {
-      throw new BenchmarkFailedException("a measurement failed: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
     }
     return 0;
   }

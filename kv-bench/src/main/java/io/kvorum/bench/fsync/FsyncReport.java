@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.fsync;
 
-import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.Machine;
-import io.kvorum.bench.plot.BarChart;
-import io.kvorum.bench.plot.BarChart.Bar;
+import io.kvorum.bench.plot.LineChart;
+import io.kvorum.bench.plot.LineChart.Series;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,35 +31,16 @@ record FsyncReport(
     return plots;
   }
 
-  /** One group of bars for each number of replicas and writers, one bar for each mode. */
-  BarChart chart(String unit, ToDoubleFunction<FsyncResult> value) {
-    List<BarChart.Group> groups = new ArrayList<>();
-    results.stream()
-        .map(result -> List.of(result.what().replicas(), result.what().writers()))
-        .distinct()
-        .forEach(pair -> groups.add(group(pair.get(0), pair.get(1), value)));
-    return new BarChart(
-        "By FSM_SYNC_MODE",
-        unit,
-        Stream.of(SyncMode.values()).map(SyncMode::text).toList(),
-        groups);
-  }
-
-  private BarChart.Group group(int replicas, int writers, ToDoubleFunction<FsyncResult> value) {
-    return new BarChart.Group(
-        writers + (writers == 1 ? " writer" : " writers"),
-        replicas + (replicas == 1 ? " replica" : " replicas"),
-        Stream.of(SyncMode.values())
-            .map(mode -> bar(new FsyncCase(mode, replicas, writers), value))
-            .toList());
-  }
-
-  private Bar bar(FsyncCase what, ToDoubleFunction<FsyncResult> value) {
-    return Bar.of(
-        results.stream()
-            .filter(result -> result.what().equals(what))
-            .mapToDouble(value)
-            .findFirst()
-            .orElse(Double.NaN));
+  /** A line for each mode and number of replicas, over the numbers of writers. */
+  private LineChart chart(String unit, ToDoubleFunction<FsyncResult> value) {
+    Map<String, List<Double>> lines = new LinkedHashMap<>();
+    for (FsyncResult result : results) {
+      String name = result.what().mode().text() + ", replicas: " + result.what().replicas();
+      lines.computeIfAbsent(name, first -> new ArrayList<>()).add(value.applyAsDouble(result));
+    }
+    List<Series> series = new ArrayList<>();
+    lines.forEach((name, values) -> series.add(new Series(name, values)));
+    Stream<String> steps = results.stream().map(result -> result.what().writers() + " writers");
+    return new LineChart("By FSM_SYNC_MODE", unit, steps.distinct().toList(), series);
   }
 }

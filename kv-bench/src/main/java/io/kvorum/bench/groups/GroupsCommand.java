@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.groups;
 
-import io.kvorum.api.KvException;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
-import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
 import io.kvorum.bench.jmh.RunFolders;
-import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -23,7 +19,6 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** {@code kv bench groups}. */
 @Command(
@@ -132,7 +127,7 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
   private List<Integer> gainGroups = new ArrayList<>(List.of(2, 4));
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException, InterruptedException {
     gainGroups.forEach(count -> check("--gain-groups", count, 2, MAX_GROUPS));
     check("--callers", callers, 1, MAX_CALLERS);
     check("--groups", groups, FEW_GROUPS, MAX_GROUPS);
@@ -143,32 +138,17 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
     check("--idle-groups", idleGroups, 2, MAX_GROUPS);
     check("--idle-seconds", idleSeconds, 1, MAX_SECONDS);
     earlier.check(spec());
-    if (!parts.stream().allMatch(part -> PARTS.contains(part) || part.equals(GAIN))) {
-      throw new ParameterException(
-          spec().commandLine(),
-          "--only is "
-              + String.join(",", parts)
-              + "; it must be one of "
-              + String.join(", ", PARTS)
-              + ", "
-              + GAIN);
+    for (String part : parts) {
+      String known = String.join(", ", PARTS) + ", " + GAIN;
+      check(
+          PARTS.contains(part) || part.equals(GAIN),
+          "--only is " + part + "; it must be one of " + known);
     }
-    RunFolders.Places places = folders.prepare();
-    try {
+    try (RunFolders.Places places = folders.prepare()) {
       Map<String, Object> report = new LinkedHashMap<>();
       tell(report, "machine", Machine.here(FsyncProbe.medianMicros(places.stores())));
-      Path folder = Files.createTempDirectory(places.stores(), "groups-");
-      try {
-        measure(folder, places.results(), report);
-      } finally {
-        DurableFiles.deleteTree(folder);
-      }
+      measure(places.stores(), places.results(), report);
       Json.write(places.results().resolve("groups.json"), report);
-    } catch (IOException | LoadFailedException | KvException e) {
-      throw new BenchmarkFailedException("a measurement failed: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkFailedException("interrupted", e);
     }
     return 0;
   }

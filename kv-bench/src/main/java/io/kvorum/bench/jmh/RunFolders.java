@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.jmh;
 
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,14 +35,20 @@ public final class RunFolders extends CheckedOptions {
    * The folders of a run.
    *
    * @param results the folder of the results
-   * @param stores the folder in which stores are made
+   * @param stores a new folder for the stores, which {@link #close} deletes
    */
-  public record Places(Path results, Path stores) {}
+  public record Places(Path results, Path stores) implements AutoCloseable {
+    @Override
+    public void close() throws IOException {
+      DurableFiles.deleteTree(stores);
+    }
+  }
 
   /** Makes the folders; refuses, as a bad option, one that cannot be made. */
-  public Places prepare() {
+  public Places prepare() throws IOException {
     Path results = folder("--out", out == null ? defaultOut() : out);
-    return new Places(results, folder("--dir", dir == null ? results : dir));
+    Path parent = folder("--dir", dir == null ? results : dir);
+    return new Places(results, Files.createTempDirectory(parent, spec().name() + "-"));
   }
 
   private Path folder(String option, Path path) {

@@ -14,6 +14,10 @@ import java.util.stream.DoubleStream;
  */
 public record LineChart(String title, String unit, List<String> steps, List<Series> series) {
 
+  private static final List<String> COLOURS =
+      List.of(
+          "#1f5fa8", "#5b9bd5", "#9cc3e6", "#7a7a7a", "#b0a060", "#d9541e", "#3a9a4e", "#8e44ad");
+
   private static final int WIDTH = 560;
   private static final int HEIGHT = 330;
   private static final int LEFT = 80;
@@ -23,12 +27,11 @@ public record LineChart(String title, String unit, List<String> steps, List<Seri
   private static final int NAME_HEIGHT = 13;
 
   /**
-   * One line of a chart.
+   * One line. A value that is not positive, such as NaN, has no point.
    *
-   * @param values one for each step; NaN where there is none
-   * @param colour in CSS notation
+   * @param values one for each step
    */
-  public record Series(String name, List<Double> values, String colour) {}
+  public record Series(String name, List<Double> values) {}
 
   /** The element, to be put into a page. */
   public String svg() {
@@ -43,7 +46,7 @@ public record LineChart(String title, String unit, List<String> steps, List<Seri
             + " style=\"background: white\">",
         WIDTH, HEIGHT, WIDTH, HEIGHT);
     svg.add("<title>%s</title>", Html.escape(title));
-    svg.text(LEFT, 18, "start", Svg.BOLD, title);
+    svg.text(LEFT, 18, "start", "font-weight=\"bold\"", title);
     svg.text(LEFT, 36, "start", "fill=\"#666\"", unit);
     for (int decade = bottomDecade; decade <= topDecade; decade++) {
       double y = y(Math.pow(10, decade), bottomDecade, topDecade);
@@ -75,12 +78,12 @@ public record LineChart(String title, String unit, List<String> steps, List<Seri
         svg.add(
             "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3\" fill=\"%s\"><title>%s, %s:"
                 + " %s</title></circle>",
-            x(i), y, each.colour(), Html.escape(each.name()), steps.get(i), number(value));
+            x(i), y, colour(each), Html.escape(each.name()), steps.get(i), number(value));
       }
     }
     svg.add(
         "<polyline points=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"2\"/>",
-        points.toString().strip(), each.colour());
+        points.toString().strip(), colour(each));
   }
 
   /** The names at the ends of the lines, moved apart where they would touch. */
@@ -91,9 +94,13 @@ public record LineChart(String title, String unit, List<String> steps, List<Seri
     double previous = TOP - NAME_HEIGHT;
     for (Series each : sorted) {
       double y = Math.max(y(last(each), bottomDecade, topDecade) + 4, previous + NAME_HEIGHT);
-      svg.text(RIGHT + 10, y, "start", "fill=\"" + each.colour() + "\"", each.name());
+      svg.text(RIGHT + 10, y, "start", "fill=\"" + colour(each) + "\"", each.name());
       previous = y;
     }
+  }
+
+  private String colour(Series each) {
+    return COLOURS.get(series.indexOf(each) % COLOURS.size());
   }
 
   private static double last(Series each) {

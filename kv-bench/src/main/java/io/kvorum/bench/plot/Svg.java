@@ -6,8 +6,6 @@ import java.util.Locale;
 /** The text of a drawing. Written by hand: a drawing library needs the fonts of the machine. */
 final class Svg {
 
-  static final String BOLD = "font-weight=\"bold\"";
-
   private final StringBuilder lines = new StringBuilder();
 
   /** Adds one line of markup. The caller escapes the arguments. */
@@ -19,7 +17,7 @@ final class Svg {
     text(x, y, anchor, "", text);
   }
 
-  /** Adds a text with further attributes, such as {@link #BOLD}. */
+  /** Adds a text with further attributes, such as a colour. */
   void text(double x, double y, String anchor, String style, String text) {
     add(
         "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\" %s>%s</text>",

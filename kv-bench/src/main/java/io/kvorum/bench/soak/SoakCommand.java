@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.soak;
 
-import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.TryLaterException;
@@ -10,10 +9,8 @@ import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
-import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.RunFolders;
 import io.kvorum.raft.internal.group.clock.MovableClock;
-import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,23 +66,16 @@ public final class SoakCommand extends BenchCommand implements Callable<Integer>
   private long failed;
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
     check("--days", days, 1, 3_650);
     check("--seconds", seconds, 1, 86_400);
     check("--replicas", replicas, 1, 5);
-    RunFolders.Places places = folders.prepare();
+
     Map<String, Object> report = new LinkedHashMap<>();
-    try {
+    try (RunFolders.Places places = folders.prepare()) {
       tell(report, "machine", Machine.here(FsyncProbe.medianMicros(places.stores())));
-      Path stores = Files.createTempDirectory(places.stores(), "soak-");
-      try {
-        measure(stores, places.results(), report);
-      } finally {
-        DurableFiles.deleteTree(stores);
-      }
+      measure(places.stores(), places.results(), report);
       Json.write(places.results().resolve("soak.json"), report);
-    } catch (IOException | KvException e) {
-      throw new BenchmarkFailedException("a measurement failed: " + e.getMessage(), e);
     }
     return 0;
   }

@@ -47,8 +47,7 @@ record SoakResult(int days, long rounds, long failed, Map<String, List<Double>> 
     series.forEach(
         (name, values) ->
             page.append(
-                new LineChart(name, "", steps, List.of(new LineChart.Series("", values, "#1f5fa8")))
-                    .svg()));
+                new LineChart(name, "", steps, List.of(new LineChart.Series("", values))).svg()));
     return page.toString();
   }
 

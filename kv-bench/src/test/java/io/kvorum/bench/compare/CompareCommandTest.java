@@ -12,11 +12,13 @@ import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadCase;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,23 +63,19 @@ final class CompareCommandTest {
 
   @Test
   void systemsInTheirOwnProcessesAreMeasuredInOneRun(@TempDir Path folder) throws Exception {
-    Path results = folder.resolve("results");
-    int exit =
-        run(
-            "--systems=kvorum,kvorum-nowal,rheakv",
-            "--workloads=put,get",
-            "--keys=1000",
-            "--in-flight=8",
-            "--rounds=2",
-            "--seconds=0.2",
-            "--warmup=0",
-            "--dir=" + folder,
-            "--out=" + results);
+    compare(
+        folder,
+        "--systems=kvorum,kvorum-nowal,rheakv",
+        "--workloads=put,get",
+        "--keys=1000",
+        "--in-flight=8",
+        "--rounds=2",
+        "--seconds=0.2",
+        "--warmup=0");
     assertThat(err.toString()).contains("kvorum is up", "kvorum-nowal is up");
-    assertThat(exit).isZero();
     // The third one's jars are never on the class path of a test.
     assertThat(out.toString()).contains("rheakv is skipped: ", "kvorum/it", "put, 8 in flight");
-    JsonNode report = new ObjectMapper().readTree(results.resolve("compare.json").toFile());
+    JsonNode report = new ObjectMapper().readTree(folder.resolve("compare.json").toFile());
     assertThat(report.at("/systems").size()).isEqualTo(2);
     assertThat(report.at("/systems/0/system").asText()).isEqualTo("kvorum");
     assertThat(report.at("/systems/0/results").size()).isEqualTo(2);
@@ -103,32 +101,26 @@ final class CompareCommandTest {
         assertThat(result.get("rounds").size()).isEqualTo(2);
       }
     }
-    assertThat(results.resolve("unfinished.json")).doesNotExist();
-    assertThat(results.resolve("report.html")).isNotEmptyFile();
+    assertThat(folder.resolve("unfinished.json")).doesNotExist();
+    assertThat(folder.resolve("report.html")).isNotEmptyFile();
     try (var left = Files.list(folder)) {
-      assertThat(left).containsExactly(results);
+      assertThat(left).noneMatch(Files::isDirectory); // the replicas' folders are gone
     }
   }
 
   @Test
   void hotKeysReportTheirRunsAndTheSlowestReplicasShare(@TempDir Path folder) throws Exception {
-    int exit =
-        run(
-            "--systems=kvorum-nowal",
-            "--workloads=transfer-2-2ms,merge",
-            "--keys=1000",
-            "--in-flight=6",
-            "--rounds=1",
-            "--seconds=1",
-            "--warmup=0",
-            "--dir=" + folder,
-            "--out=" + folder);
+    compare(
+        folder,
+        "--systems=kvorum-nowal",
+        "--workloads=transfer-2-2ms,merge",
+        "--keys=1000",
+        "--in-flight=6",
+        "--rounds=1",
+        "--seconds=1",
+        "--warmup=0");
 
-    assertThat(exit).as(err.toString()).isZero();
-    SystemResult system =
-        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class)
-            .systems()
-            .get(0);
+    SystemResult system = report(folder).systems().get(0);
     assertThat(system.results()).extracting(CaseResult::errors).containsExactly(0L, 0L);
     CaseResult transfers = system.results().get(0);
     LoadCase merges = system.results().get(1).load();
@@ -158,29 +150,22 @@ final class CompareCommandTest {
     try (DelayProgram program = new DelayProgram()) {
       assumeThat(program.unavailable(Delays.STANDARD)).isEmpty();
     }
-    Path results = folder.resolve("results");
 
-    int exit =
-        run(
-            "--systems=kvorum",
-            "--workloads=put",
-            "--round-trip=20",
-            "--fsync=10",
-            "--in-flight=1",
-            "--keys=1000",
-            "--rounds=1",
-            "--seconds=0.2",
-            "--warmup=0",
-            "--dir=" + folder,
-            "--out=" + results);
+    compare(
+        folder,
+        "--systems=kvorum",
+        "--workloads=put",
+        "--round-trip=20",
+        "--fsync=10",
+        "--in-flight=1",
+        "--keys=1000",
+        "--rounds=1",
+        "--seconds=0.2",
+        "--warmup=0");
 
     assertThat(err.toString()).contains("kvorum is up");
-    assertThat(exit).isZero();
     assertThat(out.toString()).contains("20.00 ms added to a round trip", "kvorum: without load");
-    SystemResult kvorum =
-        Json.read(Files.readString(results.resolve("compare.json")), CompareReport.class)
-            .systems()
-            .get(0);
+    SystemResult kvorum = report(folder).systems().get(0);
     // Lower bounds only: a slow machine adds time.
     assertThat(kvorum.delays().probed()).hasSize(3);
     assertThat(kvorum.delays().packets().meanMillis()).isGreaterThanOrEqualTo(10);
@@ -192,24 +177,20 @@ final class CompareCommandTest {
   @Test
   @Tag("nightly")
   void replicasWithTlsAndAClientAreWarmedAndMeasured(@TempDir Path folder) throws Exception {
-    int exit =
-        run(
-            "--systems=kvorum-tls,kvorum-client,kvorum-earlier",
-            "--workloads=put,lease-get",
-            "--in-flight=3",
-            "--keys=1000",
-            "--rounds=1",
-            "--seconds=0.5",
-            "--warmup-limit=1",
-            "--dir=" + folder,
-            "--out=" + folder);
+    compare(
+        folder,
+        "--systems=kvorum-tls,kvorum-client,kvorum-earlier",
+        "--workloads=put,lease-get",
+        "--in-flight=3",
+        "--keys=1000",
+        "--rounds=1",
+        "--seconds=0.5",
+        "--warmup-limit=1");
 
-    assertThat(exit).isZero();
     assertThat(out.toString())
         .contains("first 1 s, a second", "kvorum-client was not warm after")
-        .contains("kvorum-earlier is skipped: name its jars with --earlier");
-    List<SystemResult> systems =
-        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class).systems();
+        .contains("kvorum-earlier is skipped: the earlier release was not specified");
+    List<SystemResult> systems = report(folder).systems();
     assertThat(systems).extracting(system -> system.results().size()).containsExactly(2, 1);
     for (SystemResult system : systems) {
       assertThat(system.results().get(0).perSecond()).isPositive();
@@ -240,23 +221,19 @@ final class CompareCommandTest {
   @Test
   @Tag("nightly")
   void terminalsRunInEachPlaceAndTheirTablesAreChecked(@TempDir Path folder) throws Exception {
-    int exit =
-        run(
-            "--systems=kvorum-sharded",
-            "--workloads=tpcc,tpcc-followers,tpcc-spread,tpcc-client",
-            "--in-flight=3",
-            "--warehouses=1",
-            "--rows=1",
-            "--rounds=1",
-            "--seconds=1",
-            "--warmup=0",
-            "--dir=" + folder,
-            "--out=" + folder);
+    compare(
+        folder,
+        "--systems=kvorum-sharded",
+        "--workloads=tpcc,tpcc-followers,tpcc-spread,tpcc-client",
+        "--in-flight=3",
+        "--warehouses=1",
+        "--rows=1",
+        "--rounds=1",
+        "--seconds=1",
+        "--warmup=0");
 
-    assertThat(exit).as(err.toString()).isZero();
     assertThat(out.toString()).contains("not TPC-C results", "all consistency conditions hold");
-    CompareReport report =
-        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class);
+    CompareReport report = report(folder);
     SystemResult system = report.systems().get(0);
     for (LoadCase load : report.cases()) {
       assertThat(system.of(load, Cost.RUNS).orElseThrow()).isGreaterThanOrEqualTo(100);
@@ -268,23 +245,17 @@ final class CompareCommandTest {
   @Test
   @Tag("nightly")
   void theReadMostlyLoadsRunAtTheReplicasAndAtAClient(@TempDir Path folder) throws Exception {
-    int exit =
-        run(
-            "--systems=local-sync",
-            "--workloads=tatp,tatp-client,tatp-get,tatp-get-by",
-            "--in-flight=3",
-            "--rows=1",
-            "--rounds=1",
-            "--seconds=0.5",
-            "--warmup=0",
-            "--dir=" + folder,
-            "--out=" + folder);
+    compare(
+        folder,
+        "--systems=local-sync",
+        "--workloads=tatp,tatp-client,tatp-get,tatp-get-by",
+        "--in-flight=3",
+        "--rows=1",
+        "--rounds=1",
+        "--seconds=0.5",
+        "--warmup=0");
 
-    assertThat(exit).as(err.toString()).isZero();
-    SystemResult system =
-        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class)
-            .systems()
-            .get(0);
+    SystemResult system = report(folder).systems().get(0);
     assertThat(system.results()).hasSize(4);
     for (CaseResult result : system.results()) {
       assertThat(result.errors()).isZero();
@@ -292,6 +263,16 @@ final class CompareCommandTest {
           .isGreaterThanOrEqualTo(system.of(result.load(), Cost.LEADER_PROCESSOR).orElseThrow())
           .isLessThan(system.of(result.load(), Cost.TOTAL_PROCESSOR).orElseThrow());
     }
+  }
+
+  /* Runs a comparison that must succeed, with the stores and the results in a folder. */
+  private void compare(Path folder, String... options) {
+    Stream<String> all = Stream.concat(Stream.of(options), Stream.of("--out=" + folder));
+    assertThat(run(all.toArray(String[]::new))).as(err::toString).isZero();
+  }
+
+  private static CompareReport report(Path folder) throws IOException {
+    return Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class);
   }
 
   private int run(String... arguments) {

@@ -171,7 +171,7 @@ final class CompareReportTest {
             " ms stolen, worst round 300",
             " disturbed rounds 1.0");
     assertThat(new HtmlReport(report).text())
-        .contains("first minute after a start", "<td>4,000</td>", "x 1.00, disturbed")
+        .contains("first minute, a second", "4,000", "disturbed rounds")
         .contains("kvorum: not warm after 299 s", "27.5 s in all; 1 of 2 rounds were disturbed");
     assertThat(Json.read(Json.line(report), CompareReport.class)).isEqualTo(report);
   }
@@ -238,7 +238,7 @@ final class CompareReportTest {
             "t",
             "u",
             List.of("a", "b", "c"),
-            List.of(new LineChart.Series("s", List.of(10.0, 100.0, 1_000.0), "red")));
+            List.of(new LineChart.Series("s", List.of(10.0, 100.0, 1_000.0))));
     Matcher y = Pattern.compile("cy=\"([0-9.]+)\"").matcher(chart.svg());
     double[] heights = y.results().mapToDouble(m -> Double.parseDouble(m.group(1))).toArray();
     assertThat(heights).hasSize(3);

@@ -19,7 +19,8 @@ final class LoadDriverTest {
     // 600 that are due meanwhile are late; only one was slow.
     FakeTarget target =
         new FakeTarget(n -> n == 0 ? time.after(600) : CompletableFuture.completedFuture(n));
-    RoundResult result = driver(target, 1).round(new LoadCase(Workload.PUT, 1, 1_000), 1);
+    RoundResult result =
+        driver(target, 1).part(new LoadCase(Workload.PUT, 1, 1_000), 1, 0).result();
     assertThat(result.latency().p50()).isGreaterThan(50_000);
     assertThat(result.latency().max()).isGreaterThanOrEqualTo(590_000);
   }
@@ -28,7 +29,8 @@ final class LoadDriverTest {
   void countedFromTheSendingTheSameStallIsInvisible() throws InterruptedException {
     FakeTarget target =
         new FakeTarget(n -> n == 0 ? time.after(600) : CompletableFuture.completedFuture(n));
-    RoundResult result = driver(target, 1).round(new LoadCase(Workload.PUT, 1, 1_000), 1);
+    RoundResult result =
+        driver(target, 1).part(new LoadCase(Workload.PUT, 1, 1_000), 1, 0).result();
     // The control: this is what coordinated omission hides.
     assertThat(result.sinceSent().p50()).isLessThan(50_000);
     assertThat(result.sinceSent().max()).isGreaterThanOrEqualTo(590_000);
@@ -38,7 +40,8 @@ final class LoadDriverTest {
   void whatCouldNotBeSentUntilTheEndCountsAsUnsentAndAsLate() throws InterruptedException {
     // The first request outlives the round: 499 of 500 were due and could not be sent.
     FakeTarget target = new FakeTarget(n -> time.after(700));
-    RoundResult result = driver(target, 1).round(new LoadCase(Workload.PUT, 1, 1_000), 0.5);
+    RoundResult result =
+        driver(target, 1).part(new LoadCase(Workload.PUT, 1, 1_000), 0.5, 0).result();
     assertThat(result.unsent()).isEqualTo(499);
     assertThat(result.operations()).isZero(); // it ended after the round
     assertThat(target.puts).hasValue(1);
@@ -48,7 +51,8 @@ final class LoadDriverTest {
   @Test
   void anOpenLoopSendsAtItsRateHoweverFastTheAnswersAre() throws InterruptedException {
     FakeTarget target = FakeTarget.instant();
-    RoundResult result = driver(target, 2).round(new LoadCase(Workload.PUT, 16, 2_000), 0.5);
+    RoundResult result =
+        driver(target, 2).part(new LoadCase(Workload.PUT, 16, 2_000), 0.5, 0).result();
     assertThat(target.puts).hasValue(1_000);
     assertThat(result.unsent()).isZero();
   }
@@ -57,7 +61,8 @@ final class LoadDriverTest {
   void noRequestTooManyIsDueWhenTheIntervalIsNoWholeNumber() throws InterruptedException {
     FakeTarget target = FakeTarget.instant();
 
-    RoundResult result = driver(target, 2).round(new LoadCase(Workload.PUT, 16, 90), 1.5);
+    RoundResult result =
+        driver(target, 2).part(new LoadCase(Workload.PUT, 16, 90), 1.5, 0).result();
 
     assertThat(target.puts).hasValue(135);
     assertThat(result.unsent()).isZero();
@@ -73,7 +78,7 @@ final class LoadDriverTest {
               most.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
               return time.after(10).thenRun(inFlight::decrementAndGet);
             });
-    RoundResult result = driver(target, 1).round(LoadCase.closed(Workload.PUT, 7), 0.2);
+    RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 7), 0.2, 0).result();
     assertThat(most).hasValue(7);
     assertThat(result.operations()).isEqualTo(7 * 20);
     assertThat(result.errors()).isZero();
@@ -82,7 +87,7 @@ final class LoadDriverTest {
   @Test
   void aClosedLoopLeavesOutAnAnswerAfterItsEnd() throws InterruptedException {
     FakeTarget target = new FakeTarget(n -> time.after(150));
-    RoundResult result = driver(target, 1).round(LoadCase.closed(Workload.PUT, 1), 0.2);
+    RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 1), 0.2, 0).result();
     assertThat(target.puts).hasValue(2);
     assertThat(result.perSecond()).isEqualTo(5);
   }
@@ -95,7 +100,7 @@ final class LoadDriverTest {
               time.stall(n == 0 ? 3_000 : 0);
               return time.after(1_000);
             });
-    RoundResult result = driver(target, 1).round(LoadCase.closed(Workload.PUT, 8), 0.5);
+    RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 8), 0.5, 0).result();
     assertThat(result.operations()).isEqualTo(8);
     assertThat(result.perSecond()).isEqualTo(2);
   }
@@ -108,7 +113,7 @@ final class LoadDriverTest {
                 n % 2 == 0
                     ? CompletableFuture.failedFuture(new IllegalStateException("no " + n))
                     : time.after(1));
-    RoundResult result = driver(target, 1).round(LoadCase.closed(Workload.PUT, 1), 0.1);
+    RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 1), 0.1, 0).result();
     assertThat(result.firstError()).contains("no 0");
     assertThat(result.errors() + result.operations())
         .isBetween(target.puts.get() - 1, target.puts.get());
@@ -118,7 +123,7 @@ final class LoadDriverTest {
   @Test
   void aReadThatFindsNothingIsAnError() throws InterruptedException {
     FakeTarget target = new FakeTarget(n -> time.after(1));
-    RoundResult result = driver(target, 1).round(LoadCase.closed(Workload.GET, 4), 0.05);
+    RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.GET, 4), 0.05, 0).result();
     assertThat(result.operations()).isZero();
     assertThat(result.errors()).isPositive();
     assertThat(result.firstError()).contains("wrong answer to Get");
