@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.jmh.EarlierRelease;
+import io.kvorum.testkit.process.Programs;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class PeerClassPath {
                       "the earlier release was not specified; name its jars with --earlier", null));
     }
     String program = system.program();
-    if (program != null && !isOnPath(program)) {
+    if (program != null && Programs.find(program).isEmpty()) {
       throw new LoadFailedException("there is no program " + program + " on the PATH", null);
     }
     String own = System.getProperty("java.class.path");
@@ -57,15 +58,5 @@ final class PeerClassPath {
               + Path.of(root, "kv-bench", "target", "kv", "build.log"),
           e);
     }
-  }
-
-  private static boolean isOnPath(String program) {
-    String path = System.getenv("PATH");
-    for (String folder : (path == null ? "" : path).split(File.pathSeparator, -1)) {
-      if (!folder.isEmpty() && Files.isExecutable(Path.of(folder, program))) {
-        return true;
-      }
-    }
-    return false;
   }
 }

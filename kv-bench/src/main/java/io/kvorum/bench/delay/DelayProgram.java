@@ -2,6 +2,7 @@
 package io.kvorum.bench.delay;
 
 import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.process.Programs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DelayProgram implements AutoCloseable {
 
-  private static final long PATIENCE_SECONDS = 120;
   private static final String SOURCE = "delay.c";
 
   private @Nullable Path folder;
@@ -31,7 +30,7 @@ public final class DelayProgram implements AutoCloseable {
     try (DelayedHosts hosts = DelayedHosts.create(this, delays, 2)) {
       List<String> command = new ArrayList<>(hosts.commandPrefix(0));
       command.add("true");
-      run(command);
+      Programs.run(new ProcessBuilder(command));
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(
@@ -41,7 +40,7 @@ public final class DelayProgram implements AutoCloseable {
     }
   }
 
-  String path() throws IOException, InterruptedException {
+  String path() throws IOException {
     if (program == null) {
       Path source = folder().resolve(SOURCE);
       try (InputStream in = DelayProgram.class.getResourceAsStream(SOURCE)) {
@@ -51,7 +50,7 @@ public final class DelayProgram implements AutoCloseable {
         Files.write(source, in.readAllBytes());
       }
       Path compiled = folder().resolve("delay");
-      run(List.of("cc", "-O2", "-o", compiled.toString(), source.toString()));
+      Programs.run(new ProcessBuilder("cc", "-O2", "-o", compiled.toString(), source.toString()));
       program = compiled;
     }
     return program.toString();
@@ -67,25 +66,6 @@ public final class DelayProgram implements AutoCloseable {
       folder = Files.createTempDirectory("kvorum-delay");
     }
     return folder;
-  }
-
-  private void run(List<String> command) throws IOException, InterruptedException {
-    Path output = newFile();
-    Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-        throw new IOException(command.get(0) + " did not finish within " + PATIENCE_SECONDS + " s");
-      }
-      if (process.exitValue() != 0) {
-        throw new IOException(Files.readString(output).strip());
-      }
-    } finally {
-      process.destroyForcibly();
-    }
   }
 
   /** Deletes the program and its files. */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
+import io.kvorum.testkit.process.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +21,6 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
   private static final Path DEVICES = Path.of("/sys/dev/block");
   private static final int SECTOR_BYTES = 512; // whatever the device's own sectors are
   private static final int SECTORS_WRITTEN = 6;
-  private static final long SYNC_MINUTES = 5;
 
   /** The device of an existing folder. */
   public static BlockDevice of(Path folder) {
@@ -79,30 +78,18 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
    * Syncs the file system, and returns the bytes written to the device since the system started;
    * null where they are not counted.
    */
-  public @Nullable Long settledBytes() throws IOException, InterruptedException {
+  public @Nullable Long settledBytes() throws IOException {
     Path counts = stat;
     if (counts == null) {
       return null;
     }
-    sync();
+    Programs.run(new ProcessBuilder("sync", "-f", folder.toString()));
     return read(counts);
   }
 
   private long read(Path counts) throws IOException {
     String[] fields = Files.readString(counts).trim().split(" +", -1);
     return Math.multiplyExact(Long.parseLong(fields[SECTORS_WRITTEN]), SECTOR_BYTES);
-  }
-
-  /* Java has no API for this system call. */
-  private void sync() throws IOException, InterruptedException {
-    Process sync = new ProcessBuilder("sync", "-f", folder.toString()).inheritIO().start();
-    if (!sync.waitFor(SYNC_MINUTES, TimeUnit.MINUTES)) {
-      sync.destroyForcibly();
-      throw new IOException("the file system of " + folder + " was not synced within 5 minutes");
-    }
-    if (sync.exitValue() != 0) {
-      throw new IOException("sync -f " + folder + " ended with exit code " + sync.exitValue());
-    }
   }
 
   private static String name(Path device) {

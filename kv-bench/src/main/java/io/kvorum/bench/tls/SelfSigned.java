@@ -3,6 +3,7 @@ package io.kvorum.bench.tls;
 
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.raft.TlsOptions;
+import io.kvorum.testkit.process.Programs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -23,36 +24,28 @@ public final class SelfSigned {
   private SelfSigned() {}
 
   /** Leaves one certificate for all these IP addresses in the folder. */
-  public static void write(Path folder, List<String> addresses)
-      throws IOException, InterruptedException {
+  public static void write(Path folder, List<String> addresses) throws IOException {
     Path file = folder.resolve(FILE);
-    Process keytool =
+    Programs.run(
         new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-genkeypair",
-                "-alias",
-                "replica",
-                "-dname",
-                "CN=kv bench",
-                "-ext",
-                "san=ip:" + String.join(",ip:", addresses),
-                "-keyalg",
-                "EC",
-                "-groupname",
-                "secp256r1",
-                "-storetype",
-                "PKCS12",
-                "-keystore",
-                file.toString(),
-                "-storepass",
-                PASSWORD)
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("keytool.txt").toFile())
-            .start();
-    if (keytool.waitFor() != 0) {
-      String output = Files.readString(folder.resolve("keytool.txt")).strip();
-      throw new BenchmarkFailedException("keytool did not create a certificate: " + output, null);
-    }
+            Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+            "-genkeypair",
+            "-alias",
+            "replica",
+            "-dname",
+            "CN=kv bench",
+            "-ext",
+            "san=ip:" + String.join(",ip:", addresses),
+            "-keyalg",
+            "EC",
+            "-groupname",
+            "secp256r1",
+            "-storetype",
+            "PKCS12",
+            "-keystore",
+            file.toString(),
+            "-storepass",
+            PASSWORD));
   }
 
   /** The options with the certificate that {@link #write} has left in the folder. */

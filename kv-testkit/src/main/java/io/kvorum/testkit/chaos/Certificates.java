@@ -3,7 +3,7 @@ package io.kvorum.testkit.chaos;
 
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.testkit.process.Hosts;
-import java.io.File;
+import io.kvorum.testkit.process.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,15 +11,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** The TLS files of all hosts, made with {@code openssl} as the guide shows. One thread. */
 final class Certificates {
 
   private static final String NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
   private static final String TRUSTED = "ca.pem";
-  private static final long COMMAND_SECONDS = 60;
 
   private final Path folder;
   private final List<String> hosts;
@@ -31,8 +28,7 @@ final class Certificates {
   }
 
   static boolean canBeMade() {
-    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-        .anyMatch(directory -> new File(directory, "openssl").canExecute());
+    return Programs.find("openssl").isPresent();
   }
 
   /** The settings of a host whose files lie in this folder. */
@@ -43,7 +39,7 @@ final class Certificates {
   }
 
   /** Makes an authority, which all hosts trust in addition to the former authority. */
-  void addAuthority() throws IOException, InterruptedException {
+  void addAuthority() throws IOException {
     Files.createDirectories(folder);
     authority++;
     openssl(
@@ -60,7 +56,7 @@ final class Certificates {
    * Replaces the key and the certificate of each host; the newest authority signs the new
    * certificate.
    */
-  void certify() throws IOException, InterruptedException {
+  void certify() throws IOException {
     for (String host : hosts) {
       Files.writeString(folder.resolve("names"), "subjectAltName=DNS:" + host + "\n");
       openssl("req -new %s -subj /CN=%2$s -keyout %2$s.key -out request", NEW_KEY, host);
@@ -79,21 +75,8 @@ final class Certificates {
     return Files.readAllBytes(folder.resolve("ca" + authority + ".pem"));
   }
 
-  private void openssl(String words, Object... values) throws IOException, InterruptedException {
+  private void openssl(String words, Object... values) throws IOException {
     String command = String.format(Locale.ROOT, "openssl " + words, values);
-    Path output = folder.resolve("openssl.txt");
-    Process process =
-        new ProcessBuilder(command.split(" ", -1))
-            .directory(folder.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-        throw new IOException(command + " has failed: " + Files.readString(output));
-      }
-    } finally {
-      process.destroyForcibly();
-    }
+    Programs.run(new ProcessBuilder(command.split(" ", -1)).directory(folder.toFile()));
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.powerloss;
 
+import io.kvorum.testkit.process.Programs;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Writer;
@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -74,7 +73,7 @@ public final class Disk implements AutoCloseable {
       return Optional.of("only root can shut down a file system");
     }
     for (String tool : TOOLS) {
-      if (find(tool).isEmpty()) {
+      if (Programs.find(tool).isEmpty()) {
         return Optional.of(tool + " is missing; install mount, e2fsprogs and perl");
       }
     }
@@ -97,7 +96,7 @@ public final class Disk implements AutoCloseable {
     try {
       disk.run("mount -t tmpfs -o size=768m tmpfs " + folder);
       disk.run("truncate -s 512M " + disk.image());
-      disk.run(find("mkfs.ext4").orElse("mkfs.ext4") + " -q -F " + disk.image());
+      disk.run(Programs.find("mkfs.ext4").orElse("mkfs.ext4") + " -q -F " + disk.image());
       disk.run("mkdir " + disk.root());
       disk.mount();
       return disk;
@@ -185,16 +184,6 @@ public final class Disk implements AutoCloseable {
     } catch (IOException e) {
       answers.add(END + e);
     }
-  }
-
-  /* mkfs is in a folder that is not on every user's path. */
-  private static Optional<String> find(String tool) {
-    String path = Optional.ofNullable(System.getenv("PATH")).orElse("");
-    return Stream.of((path + ":/usr/sbin:/sbin").split(File.pathSeparator, -1))
-        .map(directory -> Path.of(directory, tool))
-        .filter(Files::isExecutable)
-        .map(Path::toString)
-        .findFirst();
   }
 
   private static String firstLine(IOException e) {

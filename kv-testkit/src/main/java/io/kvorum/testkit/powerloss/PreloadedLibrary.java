@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.powerloss;
 
-import java.io.File;
+import io.kvorum.testkit.process.Programs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * @param reason why the library cannot be made, as a sentence for the user
  */
 record PreloadedLibrary(@Nullable Path file, String reason) {
-
-  private static final long COMPILE_SECONDS = 60;
 
   /** Compiles {@code name.c}. The library is deleted when the JVM ends. */
   static PreloadedLibrary of(String name) {
@@ -50,7 +48,11 @@ record PreloadedLibrary(@Nullable Path file, String reason) {
       return new PreloadedLibrary(
           null, "calls to the disk are intercepted on Linux only, not " + system);
     }
-    String compiler = compiler().orElse(null);
+    String compiler =
+        Stream.of("cc", "gcc", "clang")
+            .flatMap(each -> Programs.find(each).stream())
+            .findFirst()
+            .orElse(null);
     if (compiler == null) {
       return new PreloadedLibrary(
           null, "no C compiler (cc, gcc, clang) on the PATH; install gcc and libc6-dev");
@@ -58,8 +60,8 @@ record PreloadedLibrary(@Nullable Path file, String reason) {
     Path folder = Files.createTempDirectory("kvorum-" + name);
     Path source = folder.resolve(name + ".c");
     Path library = folder.resolve(name + ".so");
-    Path output = folder.resolve("compiler.txt");
-    for (Path file : List.of(folder, source, library, output)) {
+
+    for (Path file : List.of(folder, source, library)) {
       file.toFile().deleteOnExit(); // in reverse order: the folder last
     }
     try (InputStream in = PreloadedLibrary.class.getResourceAsStream(name + ".c")) {
@@ -68,56 +70,22 @@ record PreloadedLibrary(@Nullable Path file, String reason) {
       }
       Files.copy(in, source);
     }
-    Process process =
-        new ProcessBuilder(
-                compiler,
-                "-O2",
-                "-shared",
-                "-fPIC",
-                "-o",
-                library.toString(),
-                source.toString(),
-                "-ldl",
-                "-lpthread")
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    await(process, compiler);
-    if (process.exitValue() != 0) {
+    try {
+      Programs.run(
+          new ProcessBuilder(
+              compiler,
+              "-O2",
+              "-shared",
+              "-fPIC",
+              "-o",
+              library.toString(),
+              source.toString(),
+              "-ldl",
+              "-lpthread"));
+    } catch (IOException e) {
       return new PreloadedLibrary(
-          null,
-          compiler
-              + " cannot compile "
-              + name
-              + ".c (are the headers of libc6-dev installed?):\n"
-              + Files.readString(output));
+          null, e.getMessage() + "\nAre the headers of libc6-dev installed?");
     }
     return new PreloadedLibrary(library, "");
-  }
-
-  private static void await(Process process, String compiler) throws IOException {
-    try {
-      if (!process.waitFor(COMPILE_SECONDS, TimeUnit.SECONDS)) {
-        process.destroyForcibly();
-        throw new IOException(compiler + " did not finish within " + COMPILE_SECONDS + " s");
-      }
-    } catch (InterruptedException e) {
-      process.destroyForcibly();
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while waiting for " + compiler, e);
-    }
-  }
-
-  private static Optional<String> compiler() {
-    String path = Optional.ofNullable(System.getenv("PATH")).orElse("");
-    for (String name : List.of("cc", "gcc", "clang")) {
-      for (String folder : path.split(File.pathSeparator, -1)) {
-        Path file = Path.of(folder, name);
-        if (!folder.isEmpty() && Files.isExecutable(file)) {
-          return Optional.of(file.toString());
-        }
-      }
-    }
-    return Optional.empty();
   }
 }

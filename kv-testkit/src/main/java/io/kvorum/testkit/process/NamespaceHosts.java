@@ -2,14 +2,12 @@
 package io.kvorum.testkit.process;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /*
@@ -41,7 +39,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class NamespaceHosts implements Hosts {
 
   private static final int PORT = 7101;
-  private static final long COMMAND_SECONDS = 20;
   private static final AtomicInteger COUNT = new AtomicInteger();
 
   private final String prefix; // of all names; an interface has at most 15 characters
@@ -145,9 +142,9 @@ public final class NamespaceHosts implements Hosts {
   @Override
   public void close() {
     for (String id : ids) {
-      String unused = run(List.of("ip", "netns", "del", namespace(id)));
+      deleteIfMade("netns", namespace(id));
     }
-    String unused = run(List.of("ip", "link", "del", bridge()));
+    deleteIfMade("link", bridge());
   }
 
   private String bridge() {
@@ -171,29 +168,18 @@ public final class NamespaceHosts implements Hosts {
   private static void ip(String... arguments) {
     List<String> command = new ArrayList<>(List.of("ip"));
     command.addAll(List.of(arguments));
-    String error = run(command);
-    if (!error.isEmpty()) {
-      throw new ReplicaProcessException(String.join(" ", command) + ": " + error);
+    try {
+      Programs.run(new ProcessBuilder(command));
+    } catch (IOException e) {
+      throw new ReplicaProcessException(String.valueOf(e.getMessage()));
     }
   }
 
-  /** Runs a command, and returns its error; empty if it succeeded. */
-  private static String run(List<String> command) {
+  private static void deleteIfMade(String kind, String name) {
     try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      process.getOutputStream().close();
-      if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS)) {
-        process.destroyForcibly();
-        return "it did not finish within " + COMMAND_SECONDS + " s";
-      }
-      String output =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();
-      return process.exitValue() == 0 ? "" : "exit code " + process.exitValue() + ", " + output;
-    } catch (IOException e) {
-      return e.toString();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return "interrupted";
+      ip(kind, "del", name);
+    } catch (ReplicaProcessException e) {
+      // the creation of the hosts has failed before this step
     }
   }
 }

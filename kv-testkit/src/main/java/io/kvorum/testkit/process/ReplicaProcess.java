@@ -178,13 +178,13 @@ public final class ReplicaProcess implements AutoCloseable {
   public synchronized void pause() {
     if (killAtExit == null) {
       killAtExit = KillAtExit.of(process.pid());
-      Signals.send("STOP", process.pid());
+      signal("STOP");
     }
   }
 
   /** Resumes the process (SIGCONT). */
   public synchronized void resume() {
-    Signals.send("CONT", process.pid());
+    signal("CONT");
     if (killAtExit != null) {
       killAtExit.dismiss();
       killAtExit = null;
@@ -302,6 +302,15 @@ public final class ReplicaProcess implements AutoCloseable {
       answer.completeExceptionally(
           new ReplicaProcessException(
               error[0], id + ": " + (error.length == 2 ? error[1] : error[0])));
+    }
+  }
+
+  /* Java can send no signal but those that end a process. */
+  private void signal(String name) {
+    try {
+      Programs.run(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())));
+    } catch (IOException e) {
+      throw new ReplicaProcessException(String.valueOf(e.getMessage()));
     }
   }
 }
