@@ -175,9 +175,9 @@ final class FairContentionTest {
   private boolean rivalWrites(String group) {
     while (true) {
       long now = newest(group);
-      TransactionRequest write =
-          new TransactionRequest(
-              now, List.of(Mutation.put(group.equals("a") ? a : z, VALUE)), List.of(), List.of());
+      // A new value, because a run that has read a pending write compares by value.
+      Mutation put = Mutation.put(group.equals("a") ? a : z, bytes(Long.toString(now)));
+      TransactionRequest write = new TransactionRequest(now, List.of(put), List.of(), List.of());
       Outcome outcome = carryOut(group, new Request.OnePhase(write.with(younger())));
       if (outcome instanceof Outcome.Committed || isReserved(outcome)) {
         return outcome instanceof Outcome.Committed;

@@ -23,7 +23,7 @@ final class Starvation {
   Starvation(Kernel kernel) {
     kernel.countCalls("load: a transaction begins", "TransactionCall.start", this::began);
     kernel.countCalls("load: a transaction loses a run", "TransactionCall.again", this::lost);
-    kernel.countCalls(RESERVED_LOSS, "CallPriority.isReservedInVain");
+    kernel.countCalls(RESERVED_LOSS, "Reserving.afterVainRun");
     kernel.onCount(
         RESERVED_LOSS, () -> ofThisProcess().forEach(call -> call.sawReservedLoss = true));
   }

@@ -18,8 +18,6 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.raft.KnownLevel;
 import io.kvorum.raft.internal.group.turns.Arbiter;
-import io.kvorum.raft.internal.group.turns.Standing;
-import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;
@@ -283,12 +281,6 @@ public final class GroupWrites {
 
   public Arbiter arbiter() {
     return submitter.arbiter();
-  }
-
-  /** See {@link Submitter#awaitTurn}. */
-  public Turns.Turn awaitTurn(
-      List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
-    return submitter.awaitTurn(keys, standing, deadline, before);
   }
 
   public Scheduler scheduler() {

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.group.turns.CallPriority;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.concurrent.CompletableFuture;
 

@@ -20,9 +20,6 @@ final class ConflictRetries {
 
   private static final Backoff BACKOFF = Backoff.ofMillis(1, 64);
 
-  /** Others wait for a call that has reserved its keys. */
-  private static final Backoff RESERVED = Backoff.ofMillis(1, 4);
-
   private final Deadline deadline;
   private final Counts counts;
   private final Scheduler scheduler;
@@ -43,22 +40,13 @@ final class ConflictRetries {
    * @throws RuntimeException the transaction's final exception, if it is not run again
    */
   long pauseAfter(RuntimeException why) {
-    return pauseAfter(why, BACKOFF);
-  }
-
-  /** The pause for a call that has reserved its keys. */
-  long shortPauseAfter(RuntimeException why) {
-    return pauseAfter(why, RESERVED);
-  }
-
-  private long pauseAfter(RuntimeException why, Backoff backoff) {
     KvException met = conflict(why);
     if (met == null) {
       throw atDeadline(why);
     }
     conflict = met;
     counts.conflict();
-    long nanos = scheduler.backoffNanos(backoff, retries++);
+    long nanos = scheduler.backoffNanos(BACKOFF, retries++);
     if (deadline.remainingNanos() <= nanos) {
       throw met;
     }

@@ -14,6 +14,8 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.CallPriority;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.List;
 import java.util.Map;
@@ -156,7 +158,7 @@ public final class GroupBackend
         return tooOld;
       }
       TransactionRequest part = run.request();
-      Priority rank = priority.of(List.of(group), part.startTs());
+      Priority rank = priority.of(List.of(writes.arbiter()), part.startTs());
       return new TransactionPart(group, run, threads)
           .commitAlone(
               wasRefused || rank.reserves() ? part.with(rank) : part, // a first run needs no age
@@ -166,7 +168,7 @@ public final class GroupBackend
 
     private void ended(Outcome outcome) {
       if (outcome instanceof Outcome.Committed) {
-        priority.committedIn(group);
+        priority.committedIn(writes.arbiter());
       } else {
         wasRefused = true;
         priority.ended(outcome);
@@ -189,13 +191,13 @@ public final class GroupBackend
   }
 
   @Override
-  public GroupWrites groupOf(byte[] key) {
-    return writes;
+  public Arbiter groupOf(byte[] key) {
+    return writes.arbiter();
   }
 
   @Override
-  public Map<GroupWrites, OpenTransaction> parts(OpenTransaction run) {
-    return Map.of(writes, run);
+  public Map<Arbiter, OpenTransaction> parts(OpenTransaction run) {
+    return Map.of(writes.arbiter(), run);
   }
 
   private CompletableFuture<Snapshot> newest(Deadline deadline) {

@@ -21,8 +21,8 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.group.turns.RunKeys;
 import io.kvorum.raft.internal.group.turns.TailView;
-import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
@@ -43,7 +43,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  * both {@link #writes} and {@link #deferred}; (5) the body sees the snapshot with all {@link
  * #pending} writes on top.
  */
-public final class OpenTransaction extends TransactionAttempt {
+public final class OpenTransaction extends TransactionAttempt implements RunKeys {
 
   private static final byte[] NOTHING = {};
 
@@ -222,7 +221,7 @@ public final class OpenTransaction extends TransactionAttempt {
     readRanges.add(range);
   }
 
-  /** The ranges that the body has scanned, before limits cut them. */
+  @Override
   public List<KeyRange> scans() {
     return readRanges.scans();
   }
@@ -309,14 +308,9 @@ public final class OpenTransaction extends TransactionAttempt {
     return new ReadKeys.Ranges(readSet()).nameLock();
   }
 
-  /** Must not be changed. */
-  Set<byte[]> writtenKeys() {
+  @Override
+  public Set<byte[]> writtenKeys() {
     return writes.keySet();
-  }
-
-  /** The keys whose turns this run must respect. */
-  List<ByteString> turnKeys() {
-    return Turns.keysOf(writes.values(), scans()).toList();
   }
 
   /** How long ago the transaction began. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.txn;
 
-import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.RunStarts;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Map;
 import java.util.Optional;
@@ -13,27 +14,10 @@ import java.util.concurrent.CompletableFuture;
  * @param <S> the start state of a run
  * @param <V> the transaction as the body sees it
  */
-public interface TransactionBackend<S, V extends TransactionAttempt> {
-
-  /** The start state of a run: the first run, or a run after a conflict. */
-  CompletableFuture<S> begin(Deadline deadline);
-
-  /** The start state of the first run, which may begin on a state that is a little older. */
-  default CompletableFuture<S> beginFirst(Deadline deadline) {
-    return begin(deadline);
-  }
-
-  /**
-   * The start state of a run that reads the group of a key at a timestamp that was read here
-   * before.
-   */
-  S at(byte[] key, long readTs);
-
-  /** The group that holds a key. */
-  GroupWrites groupOf(byte[] key);
+public interface TransactionBackend<S, V extends TransactionAttempt> extends RunStarts<S> {
 
   /** The reads and writes of a run in each group. */
-  Map<GroupWrites, OpenTransaction> parts(V run);
+  Map<Arbiter, OpenTransaction> parts(V run);
 
   /**
    * Opens a transaction in the thread that is going to run its body.

@@ -10,11 +10,11 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.StaleSnapshotException;
-import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.CallTurns;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -46,8 +46,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   private final Deadline deadline;
   private final UserCode place;
   private final ConflictRetries retries;
-  private final CallTurns<S, V> turns;
-  private final CallPriority priority;
+  private final CallTurns<S> turns;
   private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
   private volatile @Nullable Throwable lastThrown;
@@ -70,8 +69,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     this.place = place;
     this.retries = new ConflictRetries(deadline, counts, scheduler);
     this.committer = backend.committer();
-    this.priority = committer.priority();
-    this.turns = new CallTurns<>(backend, priority, deadline);
+    this.turns = new CallTurns<>(backend, committer.priority(), deadline);
   }
 
   /**
@@ -119,7 +117,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
                     CompletionCause.of(error) instanceof KvException why
                         ? withLastThrown(namingTimeout(why))
                         : error))
-        .whenComplete((last, error) -> end());
+        .whenComplete((last, error) -> turns.end());
   }
 
   /* Says what has used up the call's time, if that was not the cluster. */
@@ -155,15 +153,6 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
     return own;
   }
 
-  private void end() {
-    turns.leave();
-    priority.release();
-  }
-
-  private CompletableFuture<Run<S, V, T>> runAtNewest() {
-    return runAt(backend.begin(deadline));
-  }
-
   private CompletableFuture<Run<S, V, T>> runAt(CompletableFuture<S> start) {
     return start
         .exceptionallyCompose(
@@ -182,7 +171,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
           try {
             return after(run.get());
           } catch (Throwable e) {
-            end(); // a calling thread gets this past the future
+            turns.end(); // a calling thread gets this past the future
             throw e;
           }
         },
@@ -190,7 +179,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   }
 
   private CompletableFuture<Run<S, V, T>> after(Run<S, V, T> run) {
-    Map<GroupWrites, OpenTransaction> parts = backend.parts(run.transaction());
+    Map<Arbiter, OpenTransaction> parts = backend.parts(run.transaction());
     byte[] unassumable = null;
     boolean hasAssumed = false;
     for (OpenTransaction part : parts.values()) {
@@ -214,17 +203,13 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   /* The run has depended on pending writes, and cannot prove by a commit that they came true. */
   private CompletableFuture<Run<S, V, T>> dropped(Run<S, V, T> run, byte @Nullable [] contended) {
     lastThrown = null;
-    turns.avoidTail();
-    if (contended != null && turns.takesTurns()) {
-      return runAt(turns.await(contended, run.transaction()));
+    if (contended != null) {
+      return runAt(turns.afterDrop(backend.parts(run.transaction()), contended));
     }
-    turns.leave();
-    CompletableFuture<Boolean> ended = turns.awaitTail(run.transaction());
-    return contended != null
-        ? ended.thenCompose(all -> runAtNewest())
-        : ended // on a confirmed snapshot, a run that only reads is the last
-            .thenCompose(all -> backend.confirm(run.start(), run.transaction(), deadline))
-            .thenCompose(next -> runAt(next.orElse(run.start()), true));
+    return turns // on a confirmed snapshot, a run that only reads is the last
+        .awaitTail(backend.parts(run.transaction()))
+        .thenCompose(all -> backend.confirm(run.start(), run.transaction(), deadline))
+        .thenCompose(next -> runAt(next.orElse(run.start()), true));
   }
 
   private Run<S, V, T> run(S start, boolean isPinned) {
@@ -259,7 +244,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
 
   private CompletableFuture<Run<S, V, T>> confirm(Run<S, V, T> run) {
     if (StaleSnapshotException.isReasonOf(run.thrown()) && deadline.remainingNanos() > 0) {
-      return place.pause(CATCH_UP_NANOS).thenCompose(ended -> runAtNewest());
+      return place.pause(CATCH_UP_NANOS).thenCompose(ended -> runAt(backend.begin(deadline)));
     } else if (run.thrown() != null && !run.transaction().hasRead()) {
       return CompletableFuture.completedFuture(run); // such as a lock that is known to be lost
     }
@@ -271,7 +256,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
   }
 
   private CompletableFuture<Run<S, V, T>> commit(
-      Run<S, V, T> run, Map<GroupWrites, OpenTransaction> parts) {
+      Run<S, V, T> run, Map<Arbiter, OpenTransaction> parts) {
     GroupWrites.Submitted submitted;
     try {
       submitted = committer.commit(run.transaction(), deadline);
@@ -286,7 +271,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
             (done, error) ->
                 error == null
                     ? () -> CompletableFuture.completedFuture(run.committed(done))
-                    : () -> again(run, Waiting.forCaller(error), priority.refusedBy()))
+                    : () -> again(run, Waiting.forCaller(error), committer.priority().refusedBy()))
         .thenCompose(Supplier::get);
   }
 
@@ -297,25 +282,15 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
       commit = null;
       return after(failed(run.start(), run.transaction(), why));
     }
-    // Throws when this was the last run.
-    long pause = priority.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
+    long pause = retries.pauseAfter(why); // throws when this was the last run
     commit = null;
-    boolean isLocked = holder != null && !holder.equals(Arbiter.CLAIM);
-    byte[] key = why instanceof ConflictException conflict ? conflict.key() : null;
-    if (key != null && (holder == null || !isLocked || !Priority.isReservation(holder))) {
-      turns.lost(run.transaction(), bodyNanos, holder);
-    }
-    if (key != null && turns.takesTurns() && !isLocked) {
-      return runAt(turns.await(key, run.transaction()));
+    if (why instanceof ConflictException conflict) {
+      Map<Arbiter, OpenTransaction> parts = backend.parts(run.transaction());
+      return runAt(
+          turns.afterLoss(parts, conflict.key(), holder, bodyNanos, () -> place.pause(pause)));
     }
     turns.leave();
-    return place
-        .pause(pause)
-        .thenCompose(
-            ended ->
-                key != null && turns.takesTurns()
-                    ? runAt(turns.await(key, run.transaction()))
-                    : runAtNewest());
+    return place.pause(pause).thenCompose(ended -> runAt(backend.begin(deadline)));
   }
 
   /**
@@ -324,8 +299,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
    * @return the exception for the caller
    */
   public KvException giveUp(String why, @Nullable Throwable cause) {
-    turns.giveUp();
-    priority.release();
+    turns.end();
     PendingWrite.GiveUp pending = commit;
     return pending == null
         ? withLastThrown(new UnavailableException(why, cause))

@@ -8,7 +8,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupClient;
-import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
 import io.kvorum.raft.internal.client.txn.KeySet;
@@ -21,6 +20,7 @@ import io.kvorum.raft.internal.cluster.shard.routes.NewerRoutes;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
+import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.turns.TailView;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -325,14 +325,14 @@ final class DistributedBackend
   }
 
   @Override
-  public GroupWrites groupOf(byte[] key) {
-    return shards.get(shards.table().routes().groupOf(key)).writes();
+  public Arbiter groupOf(byte[] key) {
+    return shards.get(shards.table().routes().groupOf(key)).writes().arbiter();
   }
 
   @Override
-  public Map<GroupWrites, OpenTransaction> parts(DistributedTransaction run) {
-    Map<GroupWrites, OpenTransaction> parts = new LinkedHashMap<>();
-    run.parts().forEach((group, part) -> parts.put(shards.get(group).writes(), part));
+  public Map<Arbiter, OpenTransaction> parts(DistributedTransaction run) {
+    Map<Arbiter, OpenTransaction> parts = new LinkedHashMap<>();
+    run.parts().forEach((group, part) -> parts.put(shards.get(group).writes().arbiter(), part));
     return parts;
   }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.turns;
 
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.text.KeyText;
+import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Request;
@@ -13,10 +17,13 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +42,8 @@ public final class Arbiter {
 
   private final LeaderRoute route;
   private final Scheduler scheduler;
+  private final LongFunction<Runnable> waiting;
+  private final BiFunction<ByteString, Deadline, CompletableFuture<?>> urgently;
   private final long process;
   private final Tail tail;
   private final HotKeys hotKeys;
@@ -42,7 +51,18 @@ public final class Arbiter {
   private final Turns turns;
   private final WriteHolds holds;
 
-  public Arbiter(LeaderRoute route, Scheduler scheduler) {
+  /**
+   * @param waiting counts a call of so many bytes among the writes that wait, until its result is
+   *     run; throws {@link OverloadedException} if too many wait
+   * @param urgently submits a command regardless of the load
+   */
+  public Arbiter(
+      LeaderRoute route,
+      Scheduler scheduler,
+      LongFunction<Runnable> waiting,
+      BiFunction<ByteString, Deadline, CompletableFuture<?>> urgently) {
+    this.waiting = waiting;
+    this.urgently = urgently;
     this.route = route;
     this.scheduler = scheduler;
     this.process = scheduler.random().nextLong() | 1;
@@ -62,7 +82,7 @@ public final class Arbiter {
     return tail;
   }
 
-  public Turns turns() {
+  Turns turns() {
     return turns;
   }
 
@@ -71,11 +91,38 @@ public final class Arbiter {
     return hotKeys;
   }
 
-  /** See {@link Turns#join}. */
+  /**
+   * See {@link Turns#join}.
+   *
+   * @throws OverloadedException if too many calls wait; the call has left the line then
+   */
   public Turns.Turn join(
       List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
     tail.keep();
-    return turns.join(keys, standing, deadline, before);
+    Turns.Turn turn = turns.join(keys, standing, deadline, before);
+    if (!turn.reached().isDone()) {
+      try {
+        Runnable leave = waiting.apply(keys.stream().mapToLong(ByteString::size).sum());
+        CompletableFuture<?> unused = turn.reached().whenComplete((hasTurn, error) -> leave.run());
+      } catch (OverloadedException full) {
+        turn.leave();
+        throw new OverloadedException(
+            "the transaction would have to wait for the contended key "
+                + KeyText.of(keys.get(0).toByteArray())
+                + ", but as many calls wait already as maxInFlight allows. Nothing was written",
+            full.retryAfter());
+      }
+    }
+    return turn;
+  }
+
+  /** Ends the reservation of the call with this age. If the request is lost, it ends by itself. */
+  void release(long since) {
+    ByteString abort = Commands.of(new Request.Abort(Priority.reservationOf(since)));
+    Duration life = Duration.ofMillis(InterpreterLimits.MAX_RESERVATION_MILLIS);
+    CompletableFuture<?> unused =
+        CompletableFuture.completedFuture(abort)
+            .thenCompose(same -> urgently.apply(same, scheduler.deadline(life)));
   }
 
   /** Answers another node or a client, whose claims end with it. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.turns;
 
+import io.kvorum.api.Mutation;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Owner;
@@ -68,7 +69,9 @@ final class Claims {
     if (owners.isEmpty()) {
       return null;
     }
-    return Turns.keysOf(request.transaction.mutations(), request.transaction.readRanges())
+    return Turns.keysOf(
+            request.transaction.mutations().stream().map(Mutation::key),
+            request.transaction.readRanges())
         .filter(key -> owners.getOrDefault(key, process) != process)
         .findFirst()
         .map(ByteString::toByteArray)

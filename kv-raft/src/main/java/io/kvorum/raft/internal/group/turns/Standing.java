@@ -37,7 +37,7 @@ public record Standing(
   }
 
   /** Whether it keeps losing. */
-  public boolean isStarving() {
+  boolean isStarving() {
     return losses >= LOSSES || wastedNanos >= WASTED_NANOS;
   }
 
@@ -46,18 +46,13 @@ public record Standing(
     return isStarving() || spansGroups || bodyNanos >= QUICK_NANOS;
   }
 
-  /** Whether it loses to writes that the tail does not seem to show. */
-  public boolean hasLostInTurn() {
-    return losses > LOSSES;
-  }
-
   /** Whether it has time for so few runs that it must reserve at once. */
-  public boolean isSlow() {
+  boolean isSlow() {
     return bodyNanos >= Turns.MAX_NANOS / 2;
   }
 
   /** A body that takes longer than a turn would hold up other callers, and gain nothing. */
-  public boolean fitsTurn() {
+  boolean fitsTurn() {
     return bodyNanos < Turns.MAX_NANOS;
   }
 

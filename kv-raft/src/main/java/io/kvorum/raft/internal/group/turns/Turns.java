@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.turns;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.Mutation;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.PeerRequest.Turn.Step;
@@ -91,12 +90,11 @@ public final class Turns {
   }
 
   /** The keys whose turns a run must respect. The start of a scan stands for its moving head. */
-  public static Stream<ByteString> keysOf(Collection<Mutation> writes, List<KeyRange> scans) {
-    return Stream.concat(writes.stream().map(Mutation::key), scans.stream().map(Turns::startOf))
-        .map(ByteString::copyFrom);
+  static Stream<ByteString> keysOf(Stream<byte[]> written, List<KeyRange> scans) {
+    return Stream.concat(written, scans.stream().map(Turns::startOf)).map(ByteString::copyFrom);
   }
 
-  public static byte[] startOf(KeyRange scan) {
+  static byte[] startOf(KeyRange scan) {
     byte[] start = scan.start();
     return start == null || start.length == 0 ? new byte[1] : start;
   }
@@ -108,11 +106,11 @@ public final class Turns {
   }
 
   /** Whether no key has a line. */
-  public boolean isQuiet() {
+  boolean isQuiet() {
     return lines.isEmpty();
   }
 
-  public boolean hasLine(ByteString key) {
+  boolean hasLine(ByteString key) {
     return lines.containsKey(key);
   }
 
@@ -126,7 +124,7 @@ public final class Turns {
    *
    * @param own the turn of the run; null if it has none
    */
-  public synchronized @Nullable ByteString keptFrom(@Nullable Turn own, List<ByteString> keys) {
+  synchronized @Nullable ByteString keptFrom(@Nullable Turn own, List<ByteString> keys) {
     long now = scheduler.nanos();
     for (ByteString key : keys) {
       Line line = lines.get(key);
@@ -141,7 +139,7 @@ public final class Turns {
   }
 
   /** Keeps the claims of a submitted run until its outcome, so that its caller may come back. */
-  public void submitted(List<ByteString> keys, CompletableFuture<?> outcome) {
+  void submitted(List<ByteString> keys, CompletableFuture<?> outcome) {
     Set<Claim> used = new LinkedHashSet<>();
     synchronized (this) {
       long now = scheduler.nanos();

@@ -6,7 +6,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
@@ -15,8 +14,6 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.turns.HotKeys;
-import io.kvorum.raft.internal.group.turns.Standing;
-import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -24,7 +21,6 @@ import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +100,7 @@ public final class Submitter {
     this.reserve = reserve;
     this.inFlight = new WriteAdmission(budget.inFlight);
     this.delayed = new WriteAdmission(budget.delayed);
-    this.arbiter = new Arbiter(route, scheduler);
+    this.arbiter = new Arbiter(route, scheduler, this::awaitsTurn, this::urgent);
     this.throttle = new MoveThrottle(scheduler);
     this.groups =
         new ProposalBatcher(this::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
@@ -369,30 +365,9 @@ public final class Submitter {
     return arbiter;
   }
 
-  /**
-   * As {@link Arbiter#join}. A call that has to wait counts as a write that waits.
-   *
-   * @throws OverloadedException if too many wait; the call has left the line then
-   */
-  public Turns.Turn awaitTurn(
-      List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
-    Turns.Turn turn = arbiter.join(keys, standing, deadline, before);
-    if (!turn.reached().isDone()) {
-      long bytes = keys.stream().mapToLong(ByteString::size).sum();
-      try {
-        delayed.enter(bytes);
-      } catch (OverloadedException full) {
-        turn.leave();
-        throw new OverloadedException(
-            "the transaction would have to wait for the contended key "
-                + KeyText.of(keys.get(0).toByteArray())
-                + ", but as many calls wait already as maxInFlight allows. Nothing was written",
-            full.retryAfter());
-      }
-      CompletableFuture<?> unused =
-          turn.reached().whenComplete((hasTurn, error) -> delayed.leave(bytes));
-    }
-    return turn;
+  private Runnable awaitsTurn(long heldBytes) {
+    delayed.enter(heldBytes);
+    return () -> delayed.leave(heldBytes);
   }
 
   /** The contention that this replica has seen as the leader. */

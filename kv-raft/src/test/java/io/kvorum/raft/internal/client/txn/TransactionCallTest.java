@@ -15,6 +15,8 @@ import io.kvorum.raft.Routers;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.txn.GroupBackend.Snapshot;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.CallPriority;
 import io.kvorum.raft.internal.group.turns.Standing;
 import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -112,7 +114,8 @@ final class TransactionCallTest {
       Standing starving = Standing.FRESH.afterLoss(100_000_000, false, false);
       List<ByteString> keys = List.of(ByteString.copyFrom(KEY));
       List<Turns.Turn> ahead =
-          Stream.generate(() -> router.group().writes().awaitTurn(keys, starving, deadline, null))
+          Stream.generate(
+                  () -> router.group().writes().arbiter().join(keys, starving, deadline, null))
               .limit(60)
               .toList();
       List<WeakReference<byte[]>> values = new CopyOnWriteArrayList<>();
@@ -176,7 +179,7 @@ final class TransactionCallTest {
     }
 
     @Override
-    public Map<GroupWrites, OpenTransaction> parts(OpenTransaction run) {
+    public Map<Arbiter, OpenTransaction> parts(OpenTransaction run) {
       if (commits.get() > 1) {
         throw new UnavailableException("the client is closed", null);
       }
@@ -189,12 +192,17 @@ final class TransactionCallTest {
     }
 
     @Override
+    public CompletableFuture<Snapshot> beginFirst(Deadline deadline) {
+      return group.beginFirst(deadline);
+    }
+
+    @Override
     public Snapshot at(byte[] key, long readTs) {
       return group.at(key, readTs);
     }
 
     @Override
-    public GroupWrites groupOf(byte[] key) {
+    public Arbiter groupOf(byte[] key) {
       return group.groupOf(key);
     }
 

@@ -222,15 +222,4 @@ final class TurnsTest {
     assertThat(waiting.reached()).isDone();
     assertThat(join(one, "a", LOST_ONCE).reached()).isDone();
   }
-
-  @Test
-  void aCallStarvesByItsLossesOrByTheirTime() {
-    Standing twice = LOST_ONCE.afterLoss(0, false, false);
-    Standing thrice = twice.afterLoss(0, false, false);
-    assertThat(Stream.of(twice, thrice, STARVING).map(Standing::isStarving))
-        .containsExactly(false, true, true);
-    assertThat(thrice.meetsOthers()).isFalse();
-    assertThat(thrice.afterLoss(0, false, false).meetsOthers()).isTrue();
-    assertThat(LOST_ONCE.afterLoss(Turns.MAX_NANOS, false, false).fitsTurn()).isFalse();
-  }
 }

@@ -5,7 +5,6 @@ import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.WriteResults;
-import io.kvorum.raft.internal.client.txn.CallPriority;
 import io.kvorum.raft.internal.client.txn.Committer;
 import io.kvorum.raft.internal.client.txn.DistributedTransaction;
 import io.kvorum.raft.internal.client.txn.OpenTransaction;
@@ -14,6 +13,7 @@ import io.kvorum.raft.internal.cluster.shard.routes.GroupIds;
 import io.kvorum.raft.internal.cluster.shard.routes.NewerRoutes;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
 import io.kvorum.raft.internal.cluster.shard.routes.ShardDirectory;
+import io.kvorum.raft.internal.group.turns.CallPriority;
 import io.kvorum.raft.internal.net.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Collection;
@@ -55,7 +55,7 @@ public final class Contender implements Committer<DistributedTransaction> {
     }
     Priority rank =
         priority.of(
-            parts.keySet().stream().map(Shard::access).toList(),
+            parts.keySet().stream().map(shard -> shard.writes().arbiter()).toList(),
             parts.values().stream().mapToLong(TransactionRequest::startTs).max().orElseThrow());
     parts.replaceAll((shard, part) -> part.with(rank));
     return followed(
@@ -110,7 +110,7 @@ public final class Contender implements Committer<DistributedTransaction> {
             .commit()
             .thenApply(
                 commit -> {
-                  groups.forEach(shard -> priority.committedIn(shard.access()));
+                  groups.forEach(shard -> priority.committedIn(shard.writes().arbiter()));
                   return commit;
                 })
             .exceptionallyCompose(

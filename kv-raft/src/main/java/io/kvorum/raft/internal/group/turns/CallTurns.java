@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.client.txn;
+package io.kvorum.raft.internal.group.turns;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.client.group.GroupWrites;
-import io.kvorum.raft.internal.group.turns.Arbiter;
-import io.kvorum.raft.internal.group.turns.PendingRequest;
-import io.kvorum.raft.internal.group.turns.Standing;
-import io.kvorum.raft.internal.group.turns.Tail;
-import io.kvorum.raft.internal.group.turns.Turns;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -26,46 +22,41 @@ import org.jspecify.annotations.Nullable;
  * Where and when the runs of one call of transact begin, see {@link Turns}. A waiting call keeps no
  * value of its runs. Used by one thread at a time.
  */
-final class CallTurns<S, V extends TransactionAttempt> {
+public final class CallTurns<S> {
 
   private static final int MAX_KEYS = 64;
 
   /** The longest wait for pending writes. They may be stuck in a group without a leader. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private final TransactionBackend<S, V> backend;
+  private final RunStarts<S> starts;
   private final CallPriority priority;
   private final Deadline deadline;
 
   private volatile Turns.@Nullable Turn turn; // the last one
-  private volatile boolean isGivenUp;
+  private volatile boolean hasEnded;
   private Standing standing = Standing.FRESH;
   private List<ByteString> lostOn = List.of(); // the newest first
   private boolean seesTail = true;
   private long chainedTs;
 
-  CallTurns(TransactionBackend<S, V> backend, CallPriority priority, Deadline deadline) {
-    this.backend = backend;
+  public CallTurns(RunStarts<S> starts, CallPriority priority, Deadline deadline) {
+    this.starts = starts;
     this.priority = priority;
     this.deadline = deadline;
   }
 
   /** Whether the next run is to see pending writes. Those that a reservation delays come later. */
-  boolean seesTail() {
+  public boolean seesTail() {
     return seesTail && !priority.reserves();
   }
 
-  /** A run has depended on pending writes in vain, so all further runs read committed state. */
-  void avoidTail() {
-    seesTail = false;
-  }
-
   /** A key that the run must leave to the turn of another call; null if it may be submitted. */
-  byte @Nullable [] keptFrom(Map<GroupWrites, OpenTransaction> parts) {
-    for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
-      Turns turns = part.getKey().arbiter().turns();
+  public byte @Nullable [] keptFrom(Map<Arbiter, ? extends RunKeys> parts) {
+    for (Map.Entry<Arbiter, ? extends RunKeys> part : parts.entrySet()) {
+      Turns turns = part.getKey().turns();
       if (!turns.isQuiet() && !priority.reserves()) {
-        ByteString key = turns.keptFrom(turn, part.getValue().turnKeys());
+        ByteString key = turns.keptFrom(turn, keysOf(part.getValue()));
         if (key != null) {
           return key.toByteArray();
         }
@@ -77,10 +68,10 @@ final class CallTurns<S, V extends TransactionAttempt> {
   /**
    * The run is submitted: the next caller may go on.
    *
-   * @param sent see {@link Committer#sent}
+   * @param sent completes when any later request is ordered after those of this run
    */
-  void submitted(
-      Map<GroupWrites, OpenTransaction> parts,
+  public void submitted(
+      Map<Arbiter, ? extends RunKeys> parts,
       CompletableFuture<?> outcome,
       CompletableFuture<?> sent) {
     if (outcome.isCompletedExceptionally()) {
@@ -88,8 +79,8 @@ final class CallTurns<S, V extends TransactionAttempt> {
     }
     parts.forEach(
         (group, part) -> {
-          if (!group.arbiter().turns().isQuiet()) {
-            group.arbiter().turns().submitted(part.turnKeys(), outcome);
+          if (!group.turns().isQuiet()) {
+            group.turns().submitted(keysOf(part), outcome);
           }
         });
     Turns.Turn own = turn;
@@ -99,64 +90,91 @@ final class CallTurns<S, V extends TransactionAttempt> {
   }
 
   /**
-   * Counts a run that another one has defeated.
+   * The start of the next run, after one that another transaction has defeated.
    *
-   * @param holder of the lock or claim that it has met; null if it has had a conflict
+   * @param key on which it has lost
+   * @param holder of the lock, reservation or claim that it has met; null if there is none
+   * @param pause the backoff
    */
-  void lost(V run, long bodyNanos, @Nullable TransactionId holder) {
-    boolean toClaim = Arbiter.CLAIM.equals(holder);
-    standing = standing.afterLoss(bodyNanos, toClaim, backend.parts(run).size() > 1);
-    if (standing.isSlow() || (standing.isStarving() && holder == null)) {
-      priority.lost(standing.isSlow());
+  public CompletableFuture<S> afterLoss(
+      Map<Arbiter, ? extends RunKeys> run,
+      byte[] key,
+      @Nullable TransactionId holder,
+      long bodyNanos,
+      Supplier<CompletableFuture<?>> pause) {
+    boolean isLocked = holder != null && !holder.equals(Arbiter.CLAIM);
+    if (holder == null || !isLocked || !Priority.isReservation(holder)) {
+      standing = standing.afterLoss(bodyNanos, Arbiter.CLAIM.equals(holder), run.size() > 1);
+      if (standing.isSlow() || (standing.isStarving() && holder == null)) {
+        priority.change(before -> before.afterLoss(standing.isSlow()));
+      }
     }
-  }
-
-  /** Whether the next run waits for a turn. The holder of a turn would wait for a reservation. */
-  boolean takesTurns() {
-    return standing.fitsTurn() && !priority.reserves();
+    if (takesTurns() && !isLocked) {
+      return await(key, run);
+    }
+    leave();
+    return pause
+        .get()
+        .thenCompose(ended -> takesTurns() ? await(key, run) : starts.begin(deadline));
   }
 
   /**
-   * Waits for a turn on the keys that the last run has written, and on those that the call has lost
-   * on. Fails as {@link GroupWrites#awaitTurn} does.
+   * The start of the next run, after one that has depended on the pending write of a key in a way
+   * that it cannot assume. All further runs read committed state.
    */
-  CompletableFuture<S> await(byte[] key, V last) {
-    Map<GroupWrites, OpenTransaction> parts = backend.parts(last);
-    GroupWrites group = groupOfTurn(key, parts);
+  public CompletableFuture<S> afterDrop(Map<Arbiter, ? extends RunKeys> run, byte[] key) {
+    seesTail = false;
+    return takesTurns()
+        ? await(key, run)
+        : awaitTail(run).thenCompose(ended -> starts.begin(deadline));
+  }
+
+  /* The holder of a turn would wait for a reservation. */
+  private boolean takesTurns() {
+    return standing.fitsTurn() && !priority.reserves();
+  }
+
+  /* Waits for a turn on the keys that the run has written, and on those that the call has lost on. */
+  private CompletableFuture<S> await(byte[] key, Map<Arbiter, ? extends RunKeys> parts) {
+    Arbiter group = groupOfTurn(key, parts);
     List<ByteString> keys = keysAfter(key, parts.values());
     Turns.Turn before = turn;
-    Turns.Turn next = group.awaitTurn(keys, standing, deadline, before);
+    Turns.Turn next = group.join(keys, standing, deadline, before);
     turn = next;
     if (before != null) {
       before.leave(); // only now, so that this call is the next one
     }
-    if (isGivenUp) {
+    if (hasEnded) {
       next.leave();
     }
     return next.reached()
         .thenCompose(
             hasTurn -> {
               if (!hasTurn) {
-                priority.reserve();
+                priority.change(Reserving::atOnce);
               }
               return begin(group, keys);
             });
   }
 
+  private static List<ByteString> keysOf(RunKeys run) {
+    return Turns.keysOf(run.writtenKeys().stream(), run.scans()).toList();
+  }
+
   /* Calls over several groups must meet in one of them. */
-  private GroupWrites groupOfTurn(byte[] key, Map<GroupWrites, OpenTransaction> parts) {
-    for (Map.Entry<GroupWrites, OpenTransaction> part : parts.entrySet()) {
-      Turns turns = part.getKey().arbiter().turns();
-      if (parts.size() > 1 && part.getValue().turnKeys().stream().anyMatch(turns::hasLine)) {
+  private Arbiter groupOfTurn(byte[] key, Map<Arbiter, ? extends RunKeys> parts) {
+    for (Map.Entry<Arbiter, ? extends RunKeys> part : parts.entrySet()) {
+      Turns turns = part.getKey().turns();
+      if (parts.size() > 1 && keysOf(part.getValue()).stream().anyMatch(turns::hasLine)) {
         return part.getKey();
       }
     }
-    return backend.groupOf(key);
+    return starts.groupOf(key);
   }
 
-  private List<ByteString> keysAfter(byte[] key, Collection<OpenTransaction> parts) {
+  private List<ByteString> keysAfter(byte[] key, Collection<? extends RunKeys> parts) {
     Set<ByteString> keys = new LinkedHashSet<>();
-    for (OpenTransaction part : parts) {
+    for (RunKeys part : parts) {
       for (KeyRange scan : part.scans()) {
         if (scan.contains(key)) {
           keys.add(ByteString.copyFrom(Turns.startOf(scan)));
@@ -170,31 +188,33 @@ final class CallTurns<S, V extends TransactionAttempt> {
     return keys.stream().limit(MAX_KEYS).toList();
   }
 
-  private CompletableFuture<S> begin(GroupWrites group, List<ByteString> keys) {
-    Tail tail = group.arbiter().tail();
-    if (seesTail && tail.isWhole() && !standing.hasLostInTurn()) {
-      return backend.beginFirst(deadline);
+  private CompletableFuture<S> begin(Arbiter group, List<ByteString> keys) {
+    Tail tail = group.tail();
+    if (seesTail && tail.isWhole()) {
+      return starts.beginFirst(deadline);
     }
     PendingRequest rival =
         tail.lastWriter(key -> !seesTail || keys.contains(ByteString.copyFrom(key)));
-    if (rival == null || (seesTail && tail.isWhole())) {
-      return backend.begin(deadline);
+    if (rival == null) {
+      return starts.begin(deadline);
     } else if (seesTail && !tail.hasReplica() && rival.startTs() != chainedTs) {
       // A client sees only its own writes, and these only on top of their own snapshot.
       if (rival.startTs() == TransactionRequest.BLIND) {
-        return backend.begin(deadline);
+        return starts.begin(deadline);
       }
       chainedTs = rival.startTs();
-      return CompletableFuture.completedFuture(backend.at(rival.firstKey(), chainedTs));
+      return CompletableFuture.completedFuture(starts.at(rival.firstKey(), chainedTs));
     }
-    return endOf(List.of(rival)).thenCompose(ended -> backend.begin(deadline));
+    return endOf(List.of(rival)).thenCompose(ended -> starts.begin(deadline));
   }
 
-  /** Waits, with a bound, for all that is pending in the groups of a run. */
-  CompletableFuture<Boolean> awaitTail(V last) {
+  /** Waits, with a bound, for all that is pending in the groups of a run that is dropped. */
+  public CompletableFuture<Boolean> awaitTail(Map<Arbiter, ? extends RunKeys> run) {
+    seesTail = false;
+    leave();
     List<PendingRequest> rivals = new ArrayList<>();
-    for (GroupWrites group : backend.parts(last).keySet()) {
-      PendingRequest rival = group.arbiter().tail().lastWriter(key -> true);
+    for (Arbiter group : run.keySet()) {
+      PendingRequest rival = group.tail().lastWriter(key -> true);
       if (rival != null) {
         rivals.add(rival);
       }
@@ -212,7 +232,7 @@ final class CallTurns<S, V extends TransactionAttempt> {
   }
 
   /** The run submits nothing. Any thread. */
-  void leave() {
+  public void leave() {
     Turns.Turn own = turn;
     if (own != null) {
       own.leave();
@@ -220,8 +240,9 @@ final class CallTurns<S, V extends TransactionAttempt> {
   }
 
   /** The call will run no body any more. Any thread. */
-  void giveUp() {
-    isGivenUp = true;
+  public void end() {
+    hasEnded = true;
     leave();
+    priority.release();
   }
 }
