@@ -107,6 +107,16 @@ final class Lists implements Workload, Watch.Events {
     }
   }
 
+  /** Reads some lists, and then does as {@link StoredLists#body} with others. */
+  static Function<Transaction, Map<String, List<String>>> body(
+      Set<String> onlyRead, Set<String> names, @Nullable String element) {
+    return tx -> {
+      Map<String, List<String>> reads = new TreeMap<>(StoredLists.body(onlyRead, null).apply(tx));
+      reads.putAll(StoredLists.body(names, element).apply(tx));
+      return reads;
+    };
+  }
+
   private final class Calls implements ListClient.Lists {
     private final Session session;
     private final AnyCall any;
@@ -122,13 +132,7 @@ final class Lists implements Workload, Watch.Events {
       for (int i = load.random.nextInt(4); i > 0; i--) {
         onlyRead.add(NAMES.get(load.random.nextInt(NAMES.size())));
       }
-      Function<Transaction, Map<String, List<String>>> body =
-          tx -> {
-            Map<String, List<String>> reads =
-                new TreeMap<>(StoredLists.body(onlyRead, null).apply(tx));
-            reads.putAll(StoredLists.body(names, element).apply(tx));
-            return reads;
-          };
+      var body = body(onlyRead, names, element);
       return load.random.nextBoolean()
           ? session.call("transact", kv -> kv.transact(body))
           : session.await("transactAsync", kv -> kv.transactAsync(body));
