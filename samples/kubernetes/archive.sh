@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Runs while the image is built. Unpacks the service beside this script, because a class archive
-# needs plain jars, and records notes.jsa. The recorded instance follows two others on loopback,
-# as a pod does after its restart.
+# needs plain jars, and records notes.jsa. The recorded instance is restarted beside two others on
+# loopback, as a pod is in an update.
 set -eu
 app=$(cd "$(dirname "$0")" && pwd)
 host=${TRAINING_HOST:-127.0.0.1}
@@ -35,9 +35,12 @@ await() {
   exit 1
 }
 
-start 2 -Xshare:auto
-start 3 -Xshare:auto
-await 2
+for number in 2 3 1; do # a new group waits for all its members
+  start "$number" -Xshare:auto
+done
+await 1
+kill $!
+wait $! || true
 start 1 -XX:ArchiveClassesAtExit="$app/notes.jsa"
 recorded=$!
 await 1
