@@ -51,9 +51,6 @@ abstract class KvTarget implements Target {
   /** The store of the replica that receives the requests. */
   protected abstract ReplicatedKv kv();
 
-  /** A replica that does not lead. */
-  protected abstract ReplicatedKv followerKv();
-
   /** The measured software, for the reader of a report. */
   protected static String version() {
     String jar = KvorumReplica.jar(); // that of an earlier release, or none in a source tree
@@ -207,7 +204,7 @@ abstract class KvTarget implements Target {
 
   @Override
   public CompletableFuture<?> followerGet(byte[] key) {
-    return followerKv().getAsync(key);
+    return kv().getAsync(key);
   }
 
   /* A leader-lease read contacts no other replica, so the blocking call is the right choice. */

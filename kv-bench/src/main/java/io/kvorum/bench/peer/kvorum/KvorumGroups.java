@@ -74,10 +74,5 @@ public final class KvorumGroups implements TargetFactory {
     protected ReplicatedKv kv() {
       return node().groups().sharded();
     }
-
-    @Override
-    protected ReplicatedKv followerKv() {
-      return kv();
-    }
   }
 }

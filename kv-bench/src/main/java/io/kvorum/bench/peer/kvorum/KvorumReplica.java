@@ -78,11 +78,6 @@ class KvorumReplica extends KvTarget {
   }
 
   @Override
-  protected ReplicatedKv followerKv() {
-    return node.kv();
-  }
-
-  @Override
   public void close() {
     closeLease();
     node.close();

@@ -92,10 +92,5 @@ public final class KvorumRing implements TargetFactory {
     protected ReplicatedKv kv() {
       return node().groups().sharded();
     }
-
-    @Override
-    protected ReplicatedKv followerKv() {
-      return kv();
-    }
   }
 }

@@ -178,11 +178,6 @@ public final class KvorumTenants implements TargetFactory {
     }
 
     @Override
-    protected ReplicatedKv followerKv() {
-      return kv();
-    }
-
-    @Override
     public void close() {
       closeLease();
       node.close();

@@ -45,11 +45,6 @@ public final class KvorumWithClient implements TargetFactory {
     }
 
     @Override
-    protected ReplicatedKv followerKv() {
-      throw new IllegalStateException("a client cannot send a request to a specific replica");
-    }
-
-    @Override
     public void close() {
       closeLease();
       client.close();
