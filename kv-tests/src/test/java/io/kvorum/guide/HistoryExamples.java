@@ -111,7 +111,7 @@ final class HistoryExamples {
     String name = Latin.text(key); // histories are text, one char a byte
     RecordedCall write = recorder.begin("c1", Kind.WRITE).changes(new Effect.Put(name, "1"));
     map.put(name, "1"); // the call that is recorded
-    write.ok(); // or refused(), or unknown()
+    write.ok(7); // its commit timestamp; or refused(), or unknown()
 
     RecordedCall read = recorder.begin("c1", Kind.READ, new ReadPromise.Linearizable());
     read.saw(new Observation.Point(name, map.get(name))).ok();

@@ -8,10 +8,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Checks histories against the rules in the package documentation. With commit timestamps the cost
- * is that of sorting, plus, for each read, the versions and keys it could have seen while it ran.
- * Calls with an unknown outcome whose effects were observed need a search. The search is bounded;
- * if it reaches the bound, the verdict is {@link Verdict.Undecided}.
+ * Checks histories against the rules in the package documentation. The cost is that of sorting,
+ * plus, for each read, the versions and keys it could have seen while it ran. Calls with an unknown
+ * outcome whose effects were observed need a search. The search is bounded; if it reaches the
+ * bound, the verdict is {@link Verdict.Undecided}.
  *
  * <pre>{@code
  * HistoryRecorder recorder = new HistoryRecorder();
@@ -62,15 +62,15 @@ public final class HistoryChecker {
   /**
    * Checks a history.
    *
-   * @throws IllegalArgumentException if the history has no timestamps and has operations that
-   *     cannot be checked without them
+   * @throws IllegalArgumentException if an acknowledged write has no commit timestamp
    */
   public static Verdict check(History history) {
-    boolean witnessed =
-        history.operations().stream()
-            .filter(op -> op.outcome() == Outcome.OK && !op.effects().isEmpty())
-            .allMatch(op -> op.commitTs() != Operation.NO_TIMESTAMP);
-    return witnessed ? new HistoryChecker(history).check() : LinearizationSearch.check(history);
+    for (Operation op : history.operations()) {
+      if (op.isCommitted() && op.commitTs() == Operation.NO_TIMESTAMP) {
+        throw new IllegalArgumentException("an acknowledged write has no commit timestamp: " + op);
+      }
+    }
+    return new HistoryChecker(history).check();
   }
 
   private Verdict check() {

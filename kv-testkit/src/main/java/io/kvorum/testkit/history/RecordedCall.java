@@ -15,7 +15,7 @@ import java.util.List;
  * String name = Latin.text(key); // histories are text, one char a byte
  * RecordedCall write = recorder.begin("c1", Kind.WRITE).changes(new Effect.Put(name, "1"));
  * map.put(name, "1"); // the call that is recorded
- * write.ok(); // or refused(), or unknown()
+ * write.ok(7); // its commit timestamp; or refused(), or unknown()
  *
  * RecordedCall read = recorder.begin("c1", Kind.READ, new ReadPromise.Linearizable());
  * read.saw(new Observation.Point(name, map.get(name))).ok();
@@ -64,7 +64,7 @@ public final class RecordedCall {
     return this;
   }
 
-  /** Records that the call was acknowledged just now. */
+  /** Records that a call without changes was acknowledged just now. */
   public void ok() {
     end(Outcome.OK, NO_TIMESTAMP);
   }

@@ -37,33 +37,17 @@ final class Timeline {
     keys.forEach(key -> versions.put(key, new TreeMap<>()));
   }
 
-  /** Inserts a write's changes at a position that no other write occupies. */
+  /** Applies a write at a position. */
   void insert(Operation write, long position) {
     for (Effect effect : write.effects()) {
-      if (effect instanceof Effect.Put put) {
-        versionsOf(put.key()).put(position, new Version(put.value(), write));
-      } else if (effect instanceof Effect.Delete delete) {
-        versionsOf(delete.key()).put(position, new Version(null, write));
-      } else {
-        Effect.DeletePrefix prefix = (Effect.DeletePrefix) effect;
-        Version tombstone = new Version(null, write);
-        withPrefix(prefix.prefix()).forEach((key, ofKey) -> ofKey.put(position, tombstone));
-      }
+      Version version = new Version(effect instanceof Effect.Put put ? put.value() : null, write);
+      touchedBy(effect).forEach(ofKey -> ofKey.put(position, version));
     }
   }
 
-  /** Takes back an {@link #insert}. */
+  /** Takes back {@link #insert}. */
   void remove(Operation write, long position) {
-    for (Effect effect : write.effects()) {
-      if (effect instanceof Effect.Put put) {
-        versionsOf(put.key()).remove(position);
-      } else if (effect instanceof Effect.Delete delete) {
-        versionsOf(delete.key()).remove(position);
-      } else {
-        Effect.DeletePrefix prefix = (Effect.DeletePrefix) effect;
-        withPrefix(prefix.prefix()).forEach((key, ofKey) -> ofKey.remove(position));
-      }
-    }
+    write.effects().forEach(effect -> touchedBy(effect).forEach(ofKey -> ofKey.remove(position)));
   }
 
   /** The newest version of the key at a position, a deletion included; null: none yet. */
@@ -166,9 +150,14 @@ final class Timeline {
     return end == null ? keys : keys.headMap(end, false);
   }
 
-  private NavigableMap<String, NavigableMap<Long, Version>> withPrefix(String prefix) {
-    // No key has a char above 255, so this is behind the last key with the prefix.
-    return versions.subMap(prefix, true, prefix + Character.MAX_VALUE, false);
+  private Collection<NavigableMap<Long, Version>> touchedBy(Effect effect) {
+    if (effect instanceof Effect.Put put) {
+      return List.of(versionsOf(put.key()));
+    } else if (effect instanceof Effect.Delete delete) {
+      return List.of(versionsOf(delete.key()));
+    }
+    String prefix = ((Effect.DeletePrefix) effect).prefix();
+    return versions.subMap(prefix, prefix + Character.MAX_VALUE).values();
   }
 
   private NavigableMap<Long, Version> versionsOf(String key) {

@@ -23,9 +23,6 @@
  *       calls never happened.
  * </ul>
  *
- * <p>A history whose commits carry no timestamps (of another store, say) is checked for
- * linearizability only, by a search that may take exponential time.
- *
  * <p><b>How to make the check strong.</b> Write each value only once: a value that two calls wrote
  * may hide an anomaly (it never causes a false report). Also read on every replica at the end;
  * otherwise the loss of an acknowledged write may go unnoticed. Expiry is not modelled: record no

@@ -244,31 +244,11 @@ class HistoryCheckerTest {
   }
 
   @Test
-  void withoutTimestampsASearchJudges() {
-    Operation one = call("w", 10, 20).put("a", "1").ok();
-    Operation two = call("w", 30, 40).put("a", "2").ok();
-    valid(one, two, get(35, 50, "a", "1"), get(36, 60, "a", "2"));
-    refused("no order of the calls explains r's read", one, two, get(50, 60, "a", "1"));
-    refused("", one, two, get(31, 33, "a", "2"), get(34, 39, "a", "1"));
-    valid(one, call("w", 30, 40).put("a", "2").unknown(), get(50, 60, "a", "1"));
-    valid(one, call("w", 30, 40).put("a", "2").unknown(), get(50, 60, "a", "2"));
-    refused(
-        "",
-        one,
-        call("w", 30, 40).put("a", "2").unknown(),
-        get(50, 60, "a", "2"),
-        get(61, 62, "a", "1"));
-    refused("", one, call("w", 30, 40).put("b", "2").refused(), get(50, 60, "b", "2"));
-    // Keys that a scan connects.
-    Operation b = call("w", 30, 40).put("b", "1").ok();
-    refused("", one, b, call("s", 50, 60).sawRange(null, null, "a", "1").ok());
-    valid(one, b, call("s", 35, 60).sawRange(null, null, "a", "1").ok());
-    assertThatThrownBy(
-            () ->
-                HistoryChecker.check(
-                    History.of(
-                        one, call("r", 1, 2).promising(new ReadPromise.At(1)).saw("a", "1").ok())))
-        .isInstanceOf(IllegalArgumentException.class);
+  void aWriteWithoutItsTimestampCannotBeJudged() {
+    History history = History.of(call("w", 10, 20).put("a", "1").ok());
+    assertThatThrownBy(() -> HistoryChecker.check(history))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("no commit timestamp");
   }
 
   private static Operation get(

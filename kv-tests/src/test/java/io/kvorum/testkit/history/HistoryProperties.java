@@ -84,33 +84,6 @@ class HistoryProperties {
     }
   }
 
-  /** The search without timestamps agrees, on histories of simple reads and writes. */
-  @Property(tries = 100)
-  void withoutTimestampsTheVerdictIsTheSame(@ForAll long seed, @ForAll boolean stale) {
-    History history = SimulatedRun.history(seed, stale ? Flaw.STALE_READ : Flaw.NONE, 4, 60, false);
-    List<Operation> plain = new ArrayList<>();
-    for (Operation op : history.operations()) {
-      if (op.kind() != Kind.TRANSACTION && op.promise() instanceof ReadPromise.Linearizable) {
-        plain.add(op);
-      } else if (!op.effects().isEmpty()) {
-        plain.add(without(op, op.outcome(), op.commitTs()));
-      }
-    }
-    Verdict witnessed = HistoryChecker.check(new History(plain, List.of()));
-    List<Operation> bare = new ArrayList<>();
-    plain.forEach(op -> bare.add(op.effects().isEmpty() ? op : without(op, op.outcome(), -1)));
-    Verdict searched = LinearizationSearch.check(new History(bare, List.of()));
-    if (witnessed instanceof Verdict.Valid) {
-      assertThat(searched).isInstanceOf(Verdict.Valid.class);
-    }
-    if (!stale) {
-      assertThat(witnessed).isInstanceOf(Verdict.Valid.class);
-    }
-    if (searched instanceof Verdict.Violation) {
-      assertThat(witnessed).isNotInstanceOf(Verdict.Valid.class);
-    }
-  }
-
   @Property(tries = 30)
   void aFileHoldsTheWholeHistory(@ForAll long seed) throws IOException {
     History history = SimulatedRun.history(seed, Flaw.NONE, 4, 100, true);
@@ -138,19 +111,5 @@ class HistoryProperties {
   void judgesLongHistories() {
     History history = SimulatedRun.history(42, Flaw.NONE, 8, 100_000, true);
     assertThat(HistoryChecker.check(history)).isInstanceOf(Verdict.Valid.class);
-  }
-
-  private static Operation without(Operation op, Outcome outcome, long commitTs) {
-    return new Operation(
-        op.client(),
-        Kind.WRITE,
-        op.invokedAt(),
-        op.completedAt(),
-        outcome,
-        new ReadPromise.Linearizable(),
-        -1,
-        commitTs,
-        List.of(),
-        op.effects());
   }
 }
