@@ -12,14 +12,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster under test: how it was formed, and which features it uses. Immutable.
+ * The cluster under test: how it was formed, and which features it uses.
  *
  * <pre>{@code
  * ChaosSetup drawn = ChaosSetup.drawn(seed); // for Chaos.run
  * ChaosSetup setup = drawn.withOrigin(ChaosSetup.Origin.RESTORED).withTls(false);
  * }</pre>
  */
-public final class ChaosSetup {
+public record ChaosSetup(
+    Origin origin,
+    boolean hasSeedList,
+    boolean hasTls,
+    boolean isSharded,
+    boolean keepsBackups,
+    @Nullable Placed placement,
+    boolean hasLocalReads) {
 
   /** How a cluster was formed. */
   public enum Origin {
@@ -40,36 +47,11 @@ public final class ChaosSetup {
    * @param groups the number of groups, if the store has several: 2 to 8
    * @param settings the settings of the nodes, which replace the usual settings
    */
-  record Placed(int mostNodes, int groups, List<String> settings) {}
+  public record Placed(int mostNodes, int groups, List<String> settings) {}
 
-  /** One listed group in plain text, without backups. */
+  /** One listed group in plain text, without keepsBackups. */
   static final ChaosSetup PLAIN =
       new ChaosSetup(Origin.LISTED, false, false, false, false, null, false);
-
-  private final Origin origin;
-  private final boolean seedList;
-  private final boolean tls;
-  private final boolean sharded;
-  private final boolean backups;
-  private final @Nullable Placed placed;
-  private final boolean localReads;
-
-  private ChaosSetup(
-      Origin origin,
-      boolean seedList,
-      boolean tls,
-      boolean sharded,
-      boolean backups,
-      @Nullable Placed placed,
-      boolean localReads) {
-    this.localReads = localReads;
-    this.origin = origin;
-    this.seedList = seedList;
-    this.tls = tls;
-    this.sharded = sharded;
-    this.backups = backups;
-    this.placed = placed;
-  }
 
   /**
    * Returns the setup that is derived from a seed. It has no TLS on a machine without {@code
@@ -89,7 +71,8 @@ public final class ChaosSetup {
 
   /** Returns a copy of this setup with another origin. */
   public ChaosSetup withOrigin(Origin other) {
-    return new ChaosSetup(other, seedList, tls, sharded, backups, placed, localReads);
+    return new ChaosSetup(
+        other, hasSeedList, hasTls, isSharded, keepsBackups, placement, hasLocalReads);
   }
 
   /**
@@ -97,7 +80,7 @@ public final class ChaosSetup {
    * seeds}. If not, its first replica is started alone, and the others with {@code join}.
    */
   public ChaosSetup withSeedList(boolean used) {
-    return new ChaosSetup(origin, used, tls, sharded, backups, placed, localReads);
+    return new ChaosSetup(origin, used, hasTls, isSharded, keepsBackups, placement, hasLocalReads);
   }
 
   /**
@@ -109,12 +92,14 @@ public final class ChaosSetup {
     if (used && !Certificates.canBeMade()) {
       throw new InvalidArgumentException("TLS needs openssl on the PATH, to make certificates");
     }
-    return new ChaosSetup(origin, seedList, used, sharded, backups, placed, localReads);
+    return new ChaosSetup(
+        origin, hasSeedList, used, isSharded, keepsBackups, placement, hasLocalReads);
   }
 
   /** Returns a copy that sets whether the clients work on a sharded store. */
   public ChaosSetup withSharded(boolean used) {
-    return new ChaosSetup(origin, seedList, tls, used, backups, placed, localReads);
+    return new ChaosSetup(
+        origin, hasSeedList, hasTls, used, keepsBackups, placement, hasLocalReads);
   }
 
   /**
@@ -125,83 +110,60 @@ public final class ChaosSetup {
   public ChaosSetup withPlacement(boolean used) {
     return new ChaosSetup(
         origin,
-        seedList,
-        tls,
-        sharded,
-        backups,
+        hasSeedList,
+        hasTls,
+        isSharded,
+        keepsBackups,
         used ? new Placed(6, 2, List.of()) : null,
-        localReads);
+        hasLocalReads);
   }
 
   /** With placement, in another size. */
   ChaosSetup withPlacement(Placed size) {
-    return new ChaosSetup(origin, seedList, tls, sharded, backups, size, localReads);
+    return new ChaosSetup(
+        origin, hasSeedList, hasTls, isSharded, keepsBackups, size, hasLocalReads);
   }
 
   /** Whether one node keeps backups, which are restored at the end. */
   ChaosSetup withBackups(boolean kept) {
-    return new ChaosSetup(origin, seedList, tls, sharded, kept, placed, localReads);
+    return new ChaosSetup(origin, hasSeedList, hasTls, isSharded, kept, placement, hasLocalReads);
   }
 
   ChaosSetup withLocalReads() {
-    return new ChaosSetup(origin, seedList, tls, sharded, backups, placed, true);
+    return new ChaosSetup(origin, hasSeedList, hasTls, isSharded, keepsBackups, placement, true);
   }
 
   /** The settings that all replicas have. */
   List<String> settings() {
     return Stream.concat(
-            Chaos.SETTINGS.stream(), localReads ? Stream.of("local-reads=true") : Stream.empty())
+            Chaos.SETTINGS.stream(), hasLocalReads ? Stream.of("local-reads=true") : Stream.empty())
         .toList();
   }
 
-  boolean hasLocalReads() {
-    return localReads;
-  }
-
   boolean isPlaced() {
-    return placed != null;
+    return placement != null;
   }
 
   /** Whether a node may lack a replica of a group. */
   boolean isSpread() {
-    return sharded && isPlaced();
+    return isSharded && isPlaced();
   }
 
   Placed placed() {
-    return Objects.requireNonNull(placed);
+    return Objects.requireNonNull(placement);
   }
 
   int groups() {
-    return placed == null ? 2 : placed.groups();
-  }
-
-  Origin origin() {
-    return origin;
-  }
-
-  boolean hasSeedList() {
-    return seedList;
-  }
-
-  boolean hasTls() {
-    return tls;
-  }
-
-  boolean isSharded() {
-    return sharded;
-  }
-
-  boolean keepsBackups() {
-    return backups;
+    return placement == null ? 2 : placement.groups();
   }
 
   /** Why a fault cannot be injected in such a cluster on this machine; empty if it can. */
   Optional<String> obstacle(Fault fault) {
     return switch (fault) {
       case HANGING_DISK, SLOW_DISK -> SlowDiskHosts.unavailable();
-      case NEW_AUTHORITY, ENABLE_TLS -> needs(tls, "TLS");
-      case MOVE_KEYS -> needs(sharded, "several groups");
-      case RECOVER -> needs(!sharded, "one group");
+      case NEW_AUTHORITY, ENABLE_TLS -> needs(hasTls, "TLS");
+      case MOVE_KEYS -> needs(isSharded, "several groups");
+      case RECOVER -> needs(!isSharded, "one group");
       case RESTORE -> needs(keepsBackups(), "backups");
       case FLIP_BIT -> needs(!isSpread(), "each group on each node");
       case NEW_POD, NEW_VOLUME, SCALE -> needs(isPlaced(), "placement");
@@ -216,9 +178,9 @@ public final class ChaosSetup {
   @Override
   public String toString() {
     return origin.name().toLowerCase(Locale.ROOT)
-        + (seedList ? ", seed list" : ", no seed list")
-        + (tls ? ", TLS" : ", plain text")
-        + (sharded ? ", several groups" : ", one group")
+        + (hasSeedList ? ", seed list" : ", no seed list")
+        + (hasTls ? ", TLS" : ", plain text")
+        + (isSharded ? ", several groups" : ", one group")
         + (isPlaced() ? ", placement" : "");
   }
 }

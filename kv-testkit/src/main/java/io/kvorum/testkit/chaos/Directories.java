@@ -29,14 +29,14 @@ final class Directories {
     }
   }
 
-  /** Copies a directory that is not being written; the target must not exist. */
+  /** Copies a directory with its content to a path that does not exist. */
   static void copy(Path from, Path to) {
-    for (Path file : below(from)) {
-      try {
+    try (Stream<Path> files = Files.walk(from)) {
+      for (Path file : files.toList()) {
         Files.copy(file, to.resolve(from.relativize(file).toString()));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
       }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -86,13 +86,5 @@ final class Directories {
       throw new UncheckedIOException(e);
     }
     return properties;
-  }
-
-  private static List<Path> below(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      return files.toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

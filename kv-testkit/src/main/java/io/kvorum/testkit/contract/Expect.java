@@ -8,6 +8,9 @@ import io.kvorum.api.ReplicatedKv;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Assertions in a few words, without a test framework. */
@@ -51,5 +54,14 @@ final class Expect {
       return;
     }
     throw new AssertionError(what + ": expected " + type.getSimpleName() + ", nothing was thrown");
+  }
+
+  /** Waits up to a minute for a condition. */
+  static void until(String what, BooleanSupplier condition) {
+    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    while (!condition.getAsBoolean()) {
+      that(System.nanoTime() - end < 0, "timed out waiting for " + what);
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+    }
   }
 }

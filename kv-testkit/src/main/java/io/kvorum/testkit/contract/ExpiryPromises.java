@@ -4,7 +4,7 @@ package io.kvorum.testkit.contract;
 import static io.kvorum.testkit.contract.Expect.bytes;
 import static io.kvorum.testkit.contract.Expect.equal;
 import static io.kvorum.testkit.contract.Expect.refused;
-import static io.kvorum.testkit.contract.Expect.that;
+import static io.kvorum.testkit.contract.Expect.until;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
@@ -19,8 +19,6 @@ import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** The promises about values with a time to live. */
 final class ExpiryPromises {
@@ -28,8 +26,6 @@ final class ExpiryPromises {
   private static final Duration SHORT = Duration.ofMillis(300);
   private static final Duration LONG = Duration.ofHours(1);
   private static final int LARGE = 2 << 20;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private ExpiryPromises() {}
 
@@ -80,11 +76,7 @@ final class ExpiryPromises {
   private static void check(List<ReplicatedKv> replicas, String key, Commit commit) {
     long end = commit.timestamp() + (SHORT.toMillis() << Timestamps.LOGICAL_BITS);
     for (ReplicatedKv kv : replicas) {
-      long begun = System.nanoTime();
-      while (kv.exists(bytes(key))) {
-        that(System.nanoTime() - begun < PATIENCE_NANOS, key + " does not expire");
-        LockSupport.parkNanos(POLL_NANOS);
-      }
+      until(key + " to expire", () -> !kv.exists(bytes(key)));
       equal(true, kv.exists(bytes(key), ReadOptions.at(end - 1)), key + " to the end of its life");
       equal(false, kv.exists(bytes(key), ReadOptions.at(end)), key + " after it");
     }
@@ -98,11 +90,7 @@ final class ExpiryPromises {
     equal(null, map.putIfAbsent("k", "v", SHORT), "nothing was there");
     equal(null, map.putIfAbsent("longer", "v", LONG), "nothing was there");
     equal("v", map.putIfAbsent("longer", "w", SHORT), "it is still there");
-    long begun = System.nanoTime();
-    while (map.putIfAbsent("k", "w", LONG) != null) {
-      that(System.nanoTime() - begun < PATIENCE_NANOS, "k does not expire");
-      LockSupport.parkNanos(POLL_NANOS);
-    }
+    until("k to expire", () -> map.putIfAbsent("k", "w", LONG) == null);
     equal("w", map.get("k"), "the next one");
   }
 

@@ -5,6 +5,7 @@ import static io.kvorum.testkit.contract.Expect.bytes;
 import static io.kvorum.testkit.contract.Expect.equal;
 import static io.kvorum.testkit.contract.Expect.refused;
 import static io.kvorum.testkit.contract.Expect.that;
+import static io.kvorum.testkit.contract.Expect.until;
 import static io.kvorum.testkit.contract.Expect.value;
 
 import io.kvorum.api.Commit;
@@ -24,13 +25,11 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The promises about values that are written and read as streams. */
 final class LargePromises {
 
-  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 
@@ -200,10 +199,7 @@ final class LargePromises {
     long soon = lives.timestamp() + (2_000L << Timestamps.LOGICAL_BITS);
     kv.putStream(bytes(prefix + "goes"), value.stream(), soon);
     for (ReplicatedKv reader : replicas) {
-      long end = System.nanoTime() + MAX_NANOS;
-      while (isThere(reader, prefix + "goes")) {
-        that(System.nanoTime() - end < 0, "it does not expire");
-      }
+      until("the value to expire", () -> !isThere(reader, prefix + "goes"));
       expect(value, reader.openStream(bytes(prefix + "lives")));
     }
   }

@@ -5,6 +5,7 @@ import static io.kvorum.testkit.contract.Expect.bytes;
 import static io.kvorum.testkit.contract.Expect.equal;
 import static io.kvorum.testkit.contract.Expect.refused;
 import static io.kvorum.testkit.contract.Expect.that;
+import static io.kvorum.testkit.contract.Expect.until;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
@@ -23,8 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /** The promises about locks, and about all else that lives as long as a lease. */
 final class LockPromises {
@@ -114,14 +113,6 @@ final class LockPromises {
     equal(List.of(0, 1, 2, 3, 4, 5), order, "in the order in which they came");
     equal(tokens.stream().sorted().toList(), tokens, "the tokens rise");
     leases.forEach(Lease::close);
-  }
-
-  private static void until(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + WAIT.toNanos();
-    while (!condition.getAsBoolean()) {
-      that(System.nanoTime() - end < 0, "timed out waiting for " + what);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-    }
   }
 
   private static void guarded(List<ReplicatedKv> replicas, String prefix) {

@@ -5,6 +5,7 @@ import static io.kvorum.testkit.contract.Expect.bytes;
 import static io.kvorum.testkit.contract.Expect.equal;
 import static io.kvorum.testkit.contract.Expect.refused;
 import static io.kvorum.testkit.contract.Expect.that;
+import static io.kvorum.testkit.contract.Expect.until;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -25,9 +26,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /** The promises about mirrors. */
 final class MirrorPromises {
@@ -52,14 +50,6 @@ final class MirrorPromises {
 
   private static KvMap<String, Long> map(ReplicatedKv kv, String prefix) {
     return kv.map(prefix, Codec.utf8(), Codec.int64());
-  }
-
-  private static void until(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + PATIENCE.toNanos();
-    while (!condition.getAsBoolean()) {
-      that(System.nanoTime() - end < 0, "timed out waiting for " + what);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-    }
   }
 
   private static void follows(List<ReplicatedKv> replicas, String prefix) {

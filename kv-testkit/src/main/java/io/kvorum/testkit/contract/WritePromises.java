@@ -6,6 +6,7 @@ import static io.kvorum.testkit.contract.Expect.equal;
 import static io.kvorum.testkit.contract.Expect.refused;
 import static io.kvorum.testkit.contract.Expect.texts;
 import static io.kvorum.testkit.contract.Expect.that;
+import static io.kvorum.testkit.contract.Expect.until;
 import static io.kvorum.testkit.contract.Expect.value;
 
 import io.kvorum.api.Commit;
@@ -18,12 +19,10 @@ import io.kvorum.api.internal.time.Timestamps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** The promises about writes. */
 final class WritePromises {
 
-  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long MILLISECOND = 1L << Timestamps.LOGICAL_BITS;
 
   private WritePromises() {}
@@ -138,10 +137,8 @@ final class WritePromises {
                 Mutation.put(bytes(prefix + "soon"), bytes("v"), soon)));
     if (written.timestamp() < soon) {
       // Expiry is judged at the newest commit: the value stays until a commit reaches its expiry.
-      long end = System.nanoTime() + MAX_NANOS;
-      while (kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() < soon) {
-        that(System.nanoTime() - end < 0, "the log's clock does not advance");
-      }
+      until(
+          "the log's clock", () -> kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() >= soon);
     }
     for (ReplicatedKv reader : replicas) {
       value(null, reader, prefix + "soon");

@@ -218,14 +218,6 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a replica again on what is left of its directory, after killing it if it runs; waits
-   * until it runs.
-   */
-  public void restart(String id) {
-    restart(id, new String[0]);
-  }
-
-  /**
    * As {@link #restart(String)}.
    *
    * @param more settings for this start alone
