@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.SyncMode;
@@ -60,7 +62,6 @@ import picocli.CommandLine.TypeConversionException;
 /** The root of the {@code kv} command; the package documentation explains its exit codes. */
 @Command(
     name = "kv",
-    mixinStandardHelpOptions = true,
     resourceBundle = "io.kvorum.cli.build",
     version = "kv ${bundle:kvorum.version}",
     description = "An embedded, Raft-replicated, multi-version key-value library.",
@@ -123,7 +124,7 @@ public final class Kv implements Runnable {
   }
 
   static CommandLine commandLine() {
-    return new CommandLine(new Kv())
+    return withHelp(new CommandLine(new Kv()))
         .registerConverter(SyncMode.class, Kv::syncMode)
         .setExpandAtFiles(false) // keys and values may begin with @
         .setPosixClusteredShortOptionsAllowed(false) // or -Verbose would be -V and more
@@ -136,7 +137,8 @@ public final class Kv implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec().commandLine(), "no command was given; name a command");
+    throw new ParameterException(
+        requireNonNull(spec).commandLine(), "no command was given; name a command");
   }
 
   private static SyncMode syncMode(String text) {
@@ -147,11 +149,10 @@ public final class Kv implements Runnable {
                     "\"" + text + "\" is not a sync mode; use one of sync, nosync or nowal"));
   }
 
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("internal error: the command must be run through picocli");
-    }
-    return spec;
+  private static CommandLine withHelp(CommandLine command) {
+    command.getCommandSpec().mixinStandardHelpOptions(true);
+    command.getSubcommands().values().forEach(Kv::withHelp);
+    return command;
   }
 
   private static boolean selectsKeys(CommandSpec spec) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.check;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
@@ -31,7 +33,6 @@ import picocli.CommandLine.Spec;
 /** {@code kv check}: one line for each part that was checked, and one for each problem. */
 @Command(
     name = "check",
-    mixinStandardHelpOptions = true,
     description = "Verifies a stopped node, a closed store, a backup or a backup folder.",
     footer = {
       "",
@@ -59,10 +60,7 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private int check(Path dir) {
-    CommandSpec command = spec;
-    if (command == null) {
-      throw new IllegalStateException("internal error: the command must be run through picocli");
-    }
+    CommandSpec command = requireNonNull(spec);
     PrintWriter out = command.commandLine().getOut();
     try {
       if (BackupFolder.holdsBackups(dir)) {

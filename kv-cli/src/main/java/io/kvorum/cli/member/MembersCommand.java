@@ -3,6 +3,7 @@ package io.kvorum.cli.member;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.cli.data.GroupOption;
+import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.tools.AdminClient;
 import java.io.PrintWriter;
 import java.util.List;
@@ -14,10 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code kv members}: a line for each member. */
-@Command(
-    name = "members",
-    mixinStandardHelpOptions = true,
-    description = "Lists the members of a running group and their health.")
+@Command(name = "members", description = "Lists the members of a running group and their health.")
 public final class MembersCommand implements Runnable {
 
   @Mixin private MemberOptions nodes = new MemberOptions();
@@ -28,12 +26,9 @@ public final class MembersCommand implements Runnable {
 
   @Override
   public void run() {
-    CommandSpec command = spec;
-    if (command == null) {
-      throw new IllegalStateException("internal error: the command must be run through picocli");
-    }
+
     try (AdminClient running = nodes.connect(group)) {
-      print(List.copyOf(running.members().values()), command.commandLine().getOut());
+      print(List.copyOf(running.members().values()), Terminal.of(spec).out());
     }
   }
 

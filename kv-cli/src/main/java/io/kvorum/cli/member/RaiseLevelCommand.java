@@ -9,7 +9,6 @@ import picocli.CommandLine.Parameters;
 /** {@code kv raise-level}. */
 @Command(
     name = "raise-level",
-    mixinStandardHelpOptions = true,
     description = "Raises the feature level of the cluster, overriding any hold.",
     footer = {
       "",

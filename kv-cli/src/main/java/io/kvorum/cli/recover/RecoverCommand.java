@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.recover;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.LogPosition;
 import io.kvorum.cli.backup.BucketOptions;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -37,7 +39,6 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "recover",
-    mixinStandardHelpOptions = true,
     description = {
       "Recovers a group that has permanently lost its majority.",
       "The replica in DIR, which must not run, becomes the first member of a new cluster.",
@@ -102,10 +103,7 @@ public final class RecoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    CommandSpec command = spec;
-    if (command == null) {
-      throw new IllegalStateException("internal error: the command must be run through picocli");
-    }
+    CommandSpec command = requireNonNull(spec);
     PrintWriter out = command.commandLine().getOut();
     for (Path source : valuesFrom) {
       if (!Files.isDirectory(source)) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.shell;
 
+import static java.util.Objects.requireNonNull;
 import static org.jline.terminal.Terminal.TYPE_DUMB;
 
 import io.kvorum.api.KvException;
@@ -33,7 +34,6 @@ import picocli.CommandLine.Spec;
 /** {@code kv shell}. */
 @Command(
     name = "shell",
-    mixinStandardHelpOptions = true,
     description = "Starts an interactive shell with history and completion.",
     footer = {
       "",
@@ -58,11 +58,8 @@ public final class ShellCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    CommandSpec own = spec;
-    if (own == null) {
-      throw new IllegalStateException("internal error: the command must be run through picocli");
-    }
-    CommandLine commands = own.root().commandLine();
+
+    CommandLine commands = requireNonNull(spec).root().commandLine();
     List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {
