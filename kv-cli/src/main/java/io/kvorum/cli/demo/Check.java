@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Compares the data of the replicas with the acknowledged entries, and with each other. */
 final class Check {
@@ -27,8 +28,6 @@ final class Check {
 
   /** How often the hashes are taken again because a replica had moved on in between. */
   private static final int HASH_ROUNDS = 20;
-
-  private static final int PAGE = 1_000;
 
   private final Group group;
 
@@ -86,15 +85,8 @@ final class Check {
 
   private static long lostToReaders(ReplicatedKv kv, List<KeyValue> acknowledged) {
     Map<ByteBuffer, byte[]> found = new HashMap<>();
-    KeyRange rest = KeyRange.all();
-    List<KeyValue> page = kv.scan(rest, PAGE);
-    while (!page.isEmpty()) {
-      for (KeyValue entry : page) {
-        found.put(ByteBuffer.wrap(entry.key()), entry.value());
-      }
-      byte[] last = page.get(page.size() - 1).key();
-      rest = KeyRange.from(Arrays.copyOf(last, last.length + 1)); // the next possible key
-      page = kv.scan(rest, PAGE);
+    try (Stream<KeyValue> all = kv.entries(KeyRange.all()).stream()) {
+      all.forEach(entry -> found.put(ByteBuffer.wrap(entry.key()), entry.value()));
     }
     return acknowledged.stream()
         .filter(entry -> !Arrays.equals(entry.value(), found.get(ByteBuffer.wrap(entry.key()))))

@@ -94,7 +94,7 @@ final class DemoRun {
     CompletableFuture<Void> change = CompletableFuture.runAsync(() -> removeFirst(added));
     loader.submit(batches.subList(threeQuarters, batches.size()));
     restarted.awaitReady();
-    join(change);
+    join(change, "the membership change");
     return failOverMillis;
   }
 
@@ -104,11 +104,11 @@ final class DemoRun {
     progress.say(added.id() + " is a member, and " + FIRST + " was removed");
   }
 
-  private static void join(CompletableFuture<Void> change) {
+  static void join(CompletableFuture<Void> change, String what) {
     try {
       Void unused = change.join(); // each step of it has a deadline
     } catch (CompletionException e) {
-      throw new DemoFailedException("the membership change failed: " + e.getCause(), e);
+      throw new DemoFailedException(what + " failed: " + e.getCause(), e);
     }
   }
 

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
@@ -107,18 +106,7 @@ final class Group implements AutoCloseable {
 
   /** Waits for a leader. */
   String awaitLeader() {
-    long deadline = System.nanoTime() + LEADER.toNanos();
-    while (true) {
-      Optional<String> leader = embedded.leader();
-      if (leader.isPresent()) {
-        return leader.get();
-      }
-      if (System.nanoTime() - deadline > 0) {
-        throw new DemoFailedException(
-            "no replica became leader within " + LEADER.toSeconds() + " s", null);
-      }
-      pause();
-    }
+    return embedded.awaitLeader(LEADER);
   }
 
   /** Makes a replica the leader, if it is not. */

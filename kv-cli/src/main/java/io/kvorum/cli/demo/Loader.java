@@ -9,7 +9,6 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -74,7 +73,9 @@ final class Loader {
   void submit(List<List<KeyValue>> batches) {
     for (List<KeyValue> batch : batches) {
       acquire(1);
-      attempt(new Batch(batch, mutations(batch), System.nanoTime()));
+      List<Mutation> puts =
+          batch.stream().map(each -> Mutation.put(each.key(), each.value())).toList();
+      attempt(new Batch(batch, puts, System.nanoTime()));
     }
   }
 
@@ -161,14 +162,6 @@ final class Loader {
 
   private static Throwable cause(CompletionException e) {
     return e.getCause() == null ? e : e.getCause();
-  }
-
-  private static List<Mutation> mutations(List<KeyValue> entries) {
-    List<Mutation> mutations = new ArrayList<>(entries.size());
-    for (KeyValue entry : entries) {
-      mutations.add(Mutation.put(entry.key(), entry.value()));
-    }
-    return mutations;
   }
 
   private record Batch(List<KeyValue> entries, List<Mutation> mutations, long firstAttemptAt) {}

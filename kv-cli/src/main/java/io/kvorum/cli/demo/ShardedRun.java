@@ -19,10 +19,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** The demo of a sharded store: half way through, keys move and a replica is killed. */
 final class ShardedRun {
@@ -90,7 +88,7 @@ final class ShardedRun {
       restarted = replicas.restart(victim.get());
     }
     loader.drain();
-    join(move);
+    DemoRun.join(move, "the move of the keys");
     if (restarted != null) {
       restarted.awaitReady();
     }
@@ -150,17 +148,6 @@ final class ShardedRun {
       return lost;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  private static void join(CompletableFuture<Void> move) {
-    try {
-      move.join();
-    } catch (CompletionException e) {
-      throw new DemoFailedException(
-          "the keys could not be moved: "
-              + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
-          e);
     }
   }
 }

@@ -3,13 +3,11 @@ package io.kvorum.cli.replica;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.cli.entries.EntryList;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.process.ReplicaProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 
 /** The requests to the replicas of {@code kv demo --groups}. */
 public final class ShardedReplica {
@@ -33,13 +31,11 @@ public final class ShardedReplica {
 
   /** Makes a replica look up each entry of a list in the store over all groups. */
   public static Verification read(ReplicaProcess replica, Path list) {
-    String[] words = replica.ask(READ + " " + list, ANSWER).split(" ", -1);
-    return new Verification(Long.parseLong(words[0]), Long.parseLong(words[1]));
+    return Verification.ask(replica, READ + " " + list);
   }
 
   static String read(KvNode node, String list) throws IOException {
-    Verification found = read(node, Path.of(list));
-    return found.checked() + " " + found.lost();
+    return read(node, Path.of(list)).words();
   }
 
   /**
@@ -48,15 +44,6 @@ public final class ShardedReplica {
   public static Verification read(KvNode node, Path list) throws IOException {
     ReplicatedKv kv = node.groups().sharded();
     ReadOptions now = ReadOptions.at(kv.readTimestamp());
-    long[] counts = new long[2];
-    EntryList.forEach(
-        list,
-        entry -> {
-          counts[0]++;
-          if (!Arrays.equals(entry.value(), kv.get(entry.key(), now))) {
-            counts[1]++;
-          }
-        });
-    return new Verification(counts[0], counts[1]);
+    return Verification.of(key -> kv.get(key, now), list);
   }
 }

@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of checking a replica against a list of acknowledged entries.
@@ -24,28 +26,42 @@ public record Verification(long checked, long lost) {
   private static final Duration CATCH_UP = Duration.ofSeconds(60);
   private static final Duration ANSWER = Duration.ofMinutes(2);
 
-  /** Makes another replica check its copy, once it has applied the log up to {@code index}. */
+  /** Asks a replica to check its own store, once it has applied an index. */
   public static Verification by(ReplicaProcess replica, long index, Path list) {
-    String[] words = replica.ask(QUESTION + " " + index + " " + list, ANSWER).split(" ", -1);
+    return ask(replica, QUESTION + " " + index + " " + list);
+  }
+
+  static Verification ask(ReplicaProcess replica, String question) {
+    String[] words = replica.ask(question, ANSWER).split(" ", -1);
     return new Verification(Long.parseLong(words[0]), Long.parseLong(words[1]));
+  }
+
+  /** The answer that {@link #ask} parses. */
+  String words() {
+    return checked + " " + lost;
   }
 
   /* Runs in the other replica: takes the index and the path, and returns the counts. */
   static String answer(KvNode node, String arguments) throws IOException {
     String[] words = arguments.split(" ", 2);
     LogPosition unused = node.awaitApplied(Long.parseLong(words[0]), CATCH_UP);
-    Verification result = of(node.store(), Path.of(words[1]));
-    return result.checked() + " " + result.lost();
+    return of(node.store(), Path.of(words[1])).words();
   }
 
   /** Looks up every entry of the list in this replica's own copy, at the newest timestamp. */
   public static Verification of(MvccStore store, Path list) throws IOException {
+    return of(key -> store.getAt(key, MvccStore.LATEST), list);
+  }
+
+  /** Compares each entry of the list with what a read of its key returns. */
+  public static Verification of(Function<byte[], byte @Nullable []> read, Path list)
+      throws IOException {
     long[] counts = new long[2];
     EntryList.forEach(
         list,
         entry -> {
           counts[0]++;
-          if (!Arrays.equals(entry.value(), store.getAt(entry.key(), MvccStore.LATEST))) {
+          if (!Arrays.equals(entry.value(), read.apply(entry.key()))) {
             counts[1]++;
           }
         });
