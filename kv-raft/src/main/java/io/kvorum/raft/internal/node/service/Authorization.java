@@ -58,9 +58,8 @@ record Authorization(Identities members, Identities nodes) {
     } else if (request instanceof PeerRequest.RemoveMember
         || request instanceof PeerRequest.Transfer) {
       return sender.may(Right.ADMIN);
-    } else if (request instanceof PeerRequest.Turn turn) { // only a leader announces contention
-      return sender.may(Right.WRITE) && turn.step() != PeerRequest.Turn.Step.CONTENDED;
-    } else if (request instanceof PeerRequest.StoreBlob
+    } else if (request instanceof PeerRequest.Turn
+        || request instanceof PeerRequest.StoreBlob
         || request instanceof PeerRequest.HoldsBlobs) {
       return sender.may(Right.WRITE);
     } else if (request instanceof PeerRequest.SubmitAll) {
