@@ -146,9 +146,9 @@ public final class KvorumMetrics implements MeterBinder, AutoCloseable {
     Meters meters = new Meters(registry, readings.tags());
     new NodeGauges(readings).bindTo(meters);
     List<TimeObserver> timers = List.of(new CallTimers(meters), new LogTimers(meters));
-    timers.forEach(replica::add);
+    timers.forEach(replica.add());
     return () -> {
-      timers.forEach(replica::remove);
+      timers.forEach(replica.remove());
       meters.remove();
     };
   }

@@ -12,158 +12,60 @@ import io.kvorum.raft.observe.TimeObserver;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /**
  * A replica whose metrics are read. It belongs to the first group of a node, or to an additional
  * group.
+ *
+ * @param cluster empty unless this replica runs the placement loop
+ * @param steps of the placement loop, by kind; none for an additional group
  */
-interface Measured {
-
-  NodeStatistics statistics();
-
-  HealthAnswer live();
-
-  HealthAnswer ready();
-
-  Optional<Duration> backupAge();
-
-  Optional<BackupStatus> backupStatus();
-
-  int lockWaiters();
-
-  Map<String, Long> lostLeases();
-
-  ReplicatedKv kv();
-
-  void add(TimeObserver observer);
-
-  void remove(TimeObserver observer);
-
-  /** Empty unless this replica runs the placement loop. */
-  default Optional<ClusterStatus> cluster() {
-    return Optional.empty();
-  }
-
-  /** The steps of the placement loop by kind; none for an additional group. */
-  default Map<String, Long> steps() {
-    return Map.of();
-  }
+record Measured(
+    Supplier<ReplicatedKv> kv,
+    Supplier<NodeStatistics> statistics,
+    Supplier<HealthAnswer> live,
+    Supplier<HealthAnswer> ready,
+    Supplier<Optional<Duration>> backupAge,
+    Supplier<Optional<BackupStatus>> backupStatus,
+    IntSupplier lockWaiters,
+    Supplier<Map<String, Long>> lostLeases,
+    Consumer<TimeObserver> add,
+    Consumer<TimeObserver> remove,
+    Supplier<Optional<ClusterStatus>> cluster,
+    Supplier<Map<String, Long>> steps) {
 
   static Measured of(KvNode node) {
-    return new Measured() {
-      @Override
-      public Map<String, Long> steps() {
-        return node.cluster().steps();
-      }
-
-      @Override
-      public Optional<ClusterStatus> cluster() {
-        return node.cluster().lastStatus();
-      }
-
-      @Override
-      public NodeStatistics statistics() {
-        return node.statistics();
-      }
-
-      @Override
-      public HealthAnswer live() {
-        return node.live();
-      }
-
-      @Override
-      public HealthAnswer ready() {
-        return node.ready();
-      }
-
-      @Override
-      public Optional<Duration> backupAge() {
-        return node.backupAge();
-      }
-
-      @Override
-      public Optional<BackupStatus> backupStatus() {
-        return node.backupStatus();
-      }
-
-      @Override
-      public int lockWaiters() {
-        return node.lockWaiters();
-      }
-
-      @Override
-      public Map<String, Long> lostLeases() {
-        return node.lostLeases();
-      }
-
-      @Override
-      public ReplicatedKv kv() {
-        return node.kv();
-      }
-
-      @Override
-      public void add(TimeObserver observer) {
-        node.addTimeObserver(observer);
-      }
-
-      @Override
-      public void remove(TimeObserver observer) {
-        node.removeTimeObserver(observer);
-      }
-    };
+    return new Measured(
+        node::kv,
+        node::statistics,
+        node::live,
+        node::ready,
+        node::backupAge,
+        node::backupStatus,
+        node::lockWaiters,
+        node::lostLeases,
+        node::addTimeObserver,
+        node::removeTimeObserver,
+        node.cluster()::lastStatus,
+        node.cluster()::steps);
   }
 
   static Measured of(KvGroup group) {
-    return new Measured() {
-      @Override
-      public NodeStatistics statistics() {
-        return group.statistics();
-      }
-
-      @Override
-      public HealthAnswer live() {
-        return group.live();
-      }
-
-      @Override
-      public HealthAnswer ready() {
-        return group.ready();
-      }
-
-      @Override
-      public Optional<Duration> backupAge() {
-        return group.backupAge();
-      }
-
-      @Override
-      public Optional<BackupStatus> backupStatus() {
-        return group.backupStatus();
-      }
-
-      @Override
-      public int lockWaiters() {
-        return group.lockWaiters();
-      }
-
-      @Override
-      public Map<String, Long> lostLeases() {
-        return group.lostLeases();
-      }
-
-      @Override
-      public ReplicatedKv kv() {
-        return group.kv();
-      }
-
-      @Override
-      public void add(TimeObserver observer) {
-        group.addTimeObserver(observer);
-      }
-
-      @Override
-      public void remove(TimeObserver observer) {
-        group.removeTimeObserver(observer);
-      }
-    };
+    return new Measured(
+        group::kv,
+        group::statistics,
+        group::live,
+        group::ready,
+        group::backupAge,
+        group::backupStatus,
+        group::lockWaiters,
+        group::lostLeases,
+        group::addTimeObserver,
+        group::removeTimeObserver,
+        Optional::empty,
+        Map::of);
   }
 }

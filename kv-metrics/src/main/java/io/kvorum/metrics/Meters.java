@@ -137,4 +137,9 @@ final class Meters {
     all.forEach(this::unregister);
     all.clear();
   }
+
+  /** A gauge without a unit or further tags. */
+  void gauge(String name, String description, Supplier<Number> value) {
+    Gauge unused = gauge(name, description, null, Tags.empty(), value);
+  }
 }

@@ -50,14 +50,10 @@ final class NodeGauges {
     meters.gauge(
         "kvorum.backup.keeper",
         "Whether this node writes the backups",
-        null,
-        Tags.empty(),
         readings.backups(status -> Optional.of(status.isKeeper() ? 1 : 0)));
     meters.gauge(
         "kvorum.backup.failing",
         "Whether keeping commits, a full backup or pruning fails on this node",
-        null,
-        Tags.empty(),
         readings.backups(status -> Optional.of(status.problem().isPresent() ? 1 : 0)));
     meters.seconds(
         "kvorum.backup.full.age",
@@ -70,8 +66,7 @@ final class NodeGauges {
   }
 
   private static void lockWaiters(Meters meters, Supplier<Number> count) {
-    meters.gauge(
-        "kvorum.locks.waiting", "Calls that wait for a lock or permit", null, Tags.empty(), count);
+    meters.gauge("kvorum.locks.waiting", "Calls that wait for a lock or permit", count);
   }
 
   private static double secondsUntil(Instant end) {
@@ -79,12 +74,7 @@ final class NodeGauges {
   }
 
   private void health(Meters meters) {
-    meters.gauge(
-        "kvorum.live",
-        "Whether the process can go on",
-        null,
-        Tags.empty(),
-        readings.answer(Measured::live));
+    meters.gauge("kvorum.live", "Whether the process can go on", readings.answer(Measured::live));
     ready(meters, readings.answer(Measured::ready));
   }
 
@@ -96,8 +86,7 @@ final class NodeGauges {
   }
 
   private static void ready(Meters meters, Supplier<Number> answer) {
-    meters.gauge(
-        "kvorum.ready", "Whether calls can be expected to succeed", null, Tags.empty(), answer);
+    meters.gauge("kvorum.ready", "Whether calls can be expected to succeed", answer);
   }
 
   private static <T> void counts(
@@ -217,7 +206,7 @@ final class NodeGauges {
 
   private void number(
       Meters meters, String name, String description, Function<NodeStatistics, Number> value) {
-    meters.gauge(name, description, null, Tags.empty(), readings.number(value));
+    meters.gauge(name, description, readings.number(value));
   }
 
   private void bytes(
@@ -272,6 +261,6 @@ final class NodeGauges {
 
   private void count(
       Meters meters, String name, String description, Function<ClusterStatus, Long> count) {
-    var unused = meters.gauge(name, description, null, Tags.empty(), readings.cluster(count));
+    meters.gauge(name, description, readings.cluster(count));
   }
 }

@@ -32,19 +32,13 @@ final class Readings {
   private final Mutex mutex = new Mutex();
 
   // Guarded by mutex.
-  private NodeStatistics newest;
-  private Map<String, Long> lostLeases;
-  private Map<ReadCounts.Way, Long> reads = Map.of();
-  private long delayedNanos;
-  private DiskReads diskReads = DiskReads.NONE;
+  private Reading newest;
   private long readAt;
   private boolean closed;
 
   Readings(Measured replica) {
     this.replica = replica;
-    this.newest = replica.statistics();
-    this.lostLeases = replica.lostLeases();
-    countReads();
+    this.newest = read();
     this.readAt = System.nanoTime();
   }
 
@@ -54,12 +48,14 @@ final class Readings {
 
   /** The newest statistics; after the replica was closed, its last statistics. */
   NodeStatistics newest() {
+    return recent().statistics();
+  }
+
+  private Reading recent() {
     try (var held = mutex.hold()) {
       if (!closed && System.nanoTime() - readAt > FRESH_NANOS) {
         try {
-          newest = replica.statistics();
-          lostLeases = replica.lostLeases();
-          countReads();
+          newest = read();
           readAt = System.nanoTime();
         } catch (KvException e) {
           closed = true;
@@ -71,44 +67,35 @@ final class Readings {
 
   /** The lost leases by reason, as recent as {@link #newest}. */
   Map<String, Long> lostLeases() {
-    try (var held = mutex.hold()) {
-      NodeStatistics unused = newest();
-      return lostLeases;
-    }
+    return recent().lostLeases();
   }
 
-  private void countReads() {
-    try (var held = mutex.hold()) {
-      StoreInternals counts = StoreInternals.of(replica.kv());
-      reads =
-          Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
-      delayedNanos = counts.delayedByHoldersNanos();
-      diskReads = counts.diskReads();
-    }
+  private Reading read() {
+    NodeStatistics statistics = replica.statistics().get();
+    StoreInternals counts = StoreInternals.of(replica.kv().get());
+    Map<ReadCounts.Way, Long> reads =
+        Stream.of(ReadCounts.Way.values()).collect(Collectors.toMap(way -> way, counts::reads));
+    return new Reading(
+        statistics,
+        replica.lostLeases().get(),
+        reads,
+        counts.delayedByHoldersNanos(),
+        counts.diskReads());
   }
 
   /** As recent as {@link #newest}. */
   DiskReads diskReads() {
-    try (var held = mutex.hold()) {
-      NodeStatistics unused = newest();
-      return diskReads;
-    }
+    return recent().diskReads();
   }
 
   /** The reads that were confirmed in one way, as recent as {@link #newest}. */
   long reads(ReadCounts.Way way) {
-    try (var held = mutex.hold()) {
-      NodeStatistics unused = newest();
-      return reads.getOrDefault(way, 0L);
-    }
+    return recent().reads().getOrDefault(way, 0L);
   }
 
   /** For how long holders of read leases have delayed writes, as recent as {@link #newest}. */
   double delayedSeconds() {
-    try (var held = mutex.hold()) {
-      NodeStatistics unused = newest();
-      return delayedNanos / 1e9;
-    }
+    return recent().delayedNanos() / 1e9;
   }
 
   /** One number; NaN once the replica is closed. */
@@ -127,30 +114,38 @@ final class Readings {
 
   /** The age of the backup in seconds; NaN if the replica takes no backups. */
   Supplier<Number> backupAge() {
-    return number(any -> replica.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.NaN));
+    return number(
+        any -> replica.backupAge().get().map(age -> age.toMillis() / 1e3).orElse(Double.NaN));
   }
 
   /** NaN if the replica takes no part in continuous backups, or does not know the number. */
   Supplier<Number> backups(Function<BackupStatus, Optional<? extends Number>> part) {
-    return number(any -> replica.backupStatus().flatMap(part).orElse(null));
+    return number(any -> replica.backupStatus().get().flatMap(part).orElse(null));
   }
 
   Supplier<Number> lockWaiters() {
-    return number(any -> replica.lockWaiters());
+    return number(any -> replica.lockWaiters().getAsInt());
   }
 
   /** NaN unless the replica runs the placement loop. */
   Supplier<Number> cluster(Function<ClusterStatus, Long> count) {
-    return number(any -> replica.cluster().map(count).orElse(null));
+    return number(any -> replica.cluster().get().map(count).orElse(null));
   }
 
   /** The steps of the placement loop, by kind. */
   Map<String, Long> steps() {
-    return replica.steps();
+    return replica.steps().get();
   }
 
-  /** A health check as a number: 1 for yes. */
-  Supplier<Number> answer(Function<Measured, HealthAnswer> question) {
-    return () -> question.apply(replica).isYes() ? 1 : 0;
+  /** 1 for a yes, and 0 for a no. */
+  Supplier<Number> answer(Function<Measured, Supplier<HealthAnswer>> question) {
+    return () -> question.apply(replica).get().isYes() ? 1 : 0;
   }
+
+  private record Reading(
+      NodeStatistics statistics,
+      Map<String, Long> lostLeases,
+      Map<ReadCounts.Way, Long> reads,
+      long delayedNanos,
+      DiskReads diskReads) {}
 }
