@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import static io.kvorum.spring.KvorumProperties.set;
+
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ClusterBackup;
@@ -9,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
@@ -147,12 +148,6 @@ final class BackupSettings implements AutoCloseable {
         return new Folder(bucket.path(), bucket::close);
       } catch (InvalidArgumentException e) {
         throw new InvalidArgumentException("kvorum.backup: " + e.getMessage());
-      }
-    }
-
-    private static <T> void set(@Nullable T value, Consumer<T> setting) {
-      if (value != null) {
-        setting.accept(value);
       }
     }
   }

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -30,14 +28,6 @@ final class KvorumLockAutoConfiguration {
   static final String TIME_TO_LIVE = "lock-registry.time-to-live";
   static final String JOB_TIME_TO_LIVE = "shedlock.time-to-live";
 
-  private static <T> T adapter(String property, Supplier<T> constructor) {
-    try {
-      return constructor.get();
-    } catch (InvalidArgumentException e) {
-      throw new InvalidArgumentException(PropertyNames.full(property) + ": " + e.getMessage());
-    }
-  }
-
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(LockRegistry.class)
   static class Integration {
@@ -50,7 +40,7 @@ final class KvorumLockAutoConfiguration {
       Duration timeToLive =
           Objects.requireNonNullElse(
               binding.values().duration(TIME_TO_LIVE), Duration.ofSeconds(10));
-      return adapter(TIME_TO_LIVE, () -> new KvorumLockRegistry(kv, timeToLive));
+      return Tuning.named(TIME_TO_LIVE, () -> new KvorumLockRegistry(kv, timeToLive));
     }
   }
 
@@ -65,7 +55,7 @@ final class KvorumLockAutoConfiguration {
       Duration timeToLive = binding.values().duration(JOB_TIME_TO_LIVE);
       return timeToLive == null
           ? new KvorumLockProvider(kv)
-          : adapter(JOB_TIME_TO_LIVE, () -> new KvorumLockProvider(kv, timeToLive));
+          : Tuning.named(JOB_TIME_TO_LIVE, () -> new KvorumLockProvider(kv, timeToLive));
     }
 
     @Bean(BeanNames.PREFIX + "kvorumWrappedLockProvider")

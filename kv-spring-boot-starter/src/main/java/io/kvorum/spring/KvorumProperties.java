@@ -208,7 +208,7 @@ public record KvorumProperties(
     return options;
   }
 
-  private static <T> void set(@Nullable T value, Consumer<T> setting) {
+  static <T> void set(@Nullable T value, Consumer<T> setting) {
     if (value != null) {
       setting.accept(value);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import static io.kvorum.api.internal.call.Preconditions.notNull;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
@@ -115,7 +116,7 @@ public final class KvorumSessionRepository
    */
   public KvorumSessionRepository(ReplicatedKv kv) {
     StackReserve.check();
-    this.kv = given(kv, "kv");
+    this.kv = notNull(kv, "kv");
     this.index = new SessionIndex(kv);
     this.events = new SessionEvents(kv);
     this.split = new SplitSessions(kv, index, events);
@@ -131,12 +132,12 @@ public final class KvorumSessionRepository
    * never expire.
    */
   public void setDefaultMaxInactiveInterval(Duration interval) {
-    timeout = given(interval, "interval");
+    timeout = notNull(interval, "interval");
   }
 
   /** Sets the generator of session ids; random UUIDs by default. */
   public void setSessionIdGenerator(SessionIdGenerator generator) {
-    ids = given(generator, "generator");
+    ids = notNull(generator, "generator");
   }
 
   /**
@@ -144,19 +145,19 @@ public final class KvorumSessionRepository
    * are not kept.
    */
   public void setIndexResolver(IndexResolver<Session> resolver) {
-    users = given(resolver, "resolver");
+    users = notNull(resolver, "resolver");
   }
 
   /**
    * Sets which attributes a save compares with the store; by default the attributes that were set.
    */
   public void setSaveMode(SaveMode mode) {
-    saveMode = given(mode, "mode");
+    saveMode = notNull(mode, "mode");
   }
 
   /** Sets whether each change is saved at once; by default only {@link #save} writes. */
   public void setFlushMode(FlushMode mode) {
-    flushMode = given(mode, "mode");
+    flushMode = notNull(mode, "mode");
   }
 
   /**
@@ -164,7 +165,7 @@ public final class KvorumSessionRepository
    * serialization. Sessions in the format of version 0.3 keep Java serialization.
    */
   public void setConversionService(ConversionService service) {
-    conversion = given(service, "service");
+    conversion = notNull(service, "service");
   }
 
   /** Sets the class loader that loads the classes of attributes for Java serialization. */
@@ -179,7 +180,7 @@ public final class KvorumSessionRepository
    */
   public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
     StackReserve.check();
-    given(publisher, "publisher");
+    notNull(publisher, "publisher");
     events.listen(
         (kind, id, commitTs) -> {
           AbstractSessionEvent event = event(kind, id, commitTs);
@@ -408,12 +409,5 @@ public final class KvorumSessionRepository
     service.addConverter(
         byte[].class, Object.class, new DeserializingConverter(new DefaultDeserializer(classes)));
     return service;
-  }
-
-  private static <T> T given(@Nullable T value, String name) {
-    if (value == null) {
-      throw new InvalidArgumentException(name + " is null");
-    }
-    return value;
   }
 }

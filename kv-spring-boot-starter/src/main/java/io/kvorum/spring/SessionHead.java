@@ -2,7 +2,6 @@
 package io.kvorum.spring;
 
 import io.kvorum.api.Codec;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -71,15 +70,7 @@ record SessionHead(
   }
 
   private static SessionHead decode(byte[] bytes) throws IOException {
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-    int version = in.readUnsignedByte();
-    if (version != VERSION) {
-      throw new IOException(
-          "a stored session has format "
-              + version
-              + ", but this release supports only format "
-              + VERSION);
-    }
+    DataInputStream in = SessionState.afterVersion(bytes, VERSION);
     UUID key = new UUID(in.readLong(), in.readLong());
     String id = text(in);
     Instant created = Instant.ofEpochMilli(in.readLong());

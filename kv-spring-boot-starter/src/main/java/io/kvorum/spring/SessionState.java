@@ -72,15 +72,8 @@ record SessionState(
   }
 
   private static SessionState decode(byte[] bytes) throws IOException {
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-    int version = in.readUnsignedByte();
-    if (version != VERSION) {
-      throw new IOException(
-          "a stored session has format "
-              + version
-              + ", but this release supports only format "
-              + VERSION);
-    }
+    DataInputStream in = afterVersion(bytes, VERSION);
+
     Instant created = Instant.ofEpochMilli(in.readLong());
     Instant accessed = Instant.ofEpochMilli(in.readLong());
     Duration timeout = Duration.ofMillis(in.readLong());
@@ -99,5 +92,19 @@ record SessionState(
       throw new IOException("a stored session is truncated");
     }
     return in.readNBytes(length);
+  }
+
+  /** Reads the first byte of a stored session, which must be this format's number. */
+  static DataInputStream afterVersion(byte[] bytes, int expected) throws IOException {
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+    int version = in.readUnsignedByte();
+    if (version != expected) {
+      throw new IOException(
+          "a stored session has format "
+              + version
+              + ", but this release supports only format "
+              + expected);
+    }
+    return in;
   }
 }

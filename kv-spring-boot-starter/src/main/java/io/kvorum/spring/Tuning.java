@@ -11,8 +11,9 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
@@ -65,25 +66,27 @@ final class Tuning {
     return Duration.ofMillis(Math.round(millis * numerator / denominator));
   }
 
-  private static void inFlight(PropertyValues values, BiConsumer<Integer, Long> setting) {
+  private static void inFlight(PropertyValues values, BiFunction<Integer, Long, ?> setting) {
     Integer writes = values.of("in-flight.writes", Integer.class, "whole numbers from 1");
     DataSize size = values.size("in-flight.size", Long.MAX_VALUE);
     if (writes != null || size != null) {
       int count = Objects.requireNonNullElse(writes, DEFAULT_WRITES_IN_FLIGHT);
       long bytes = size == null ? DEFAULT_BYTES_IN_FLIGHT : size.toBytes();
-      named("in-flight", () -> setting.accept(count, bytes));
+      named("in-flight", () -> setting.apply(count, bytes));
     }
   }
 
-  private static <T> void set(String name, @Nullable T value, Consumer<T> setting) {
+  /** Applies a property that is set, and names it if its value is refused. */
+  static <T> void set(String name, @Nullable T value, Function<T, ?> setting) {
     if (value != null) {
-      named(name, () -> setting.accept(value));
+      named(name, () -> setting.apply(value));
     }
   }
 
-  private static void named(String name, Runnable setting) {
+  /** Runs code that uses a property, and names the property if the code refuses its value. */
+  static <T> T named(String name, Supplier<T> use) {
     try {
-      setting.run();
+      return use.get();
     } catch (InvalidArgumentException e) {
       throw new InvalidArgumentException(PropertyNames.full(name) + ": " + e.getMessage());
     }

@@ -36,11 +36,7 @@ final class ZoneSetting implements AutoCloseable {
       if (values.text("replicas") == null) {
         throw new InvalidArgumentException("kvorum.zone needs kvorum.replicas to be set too");
       }
-      try {
-        NodeSetup.checkZone(zone);
-      } catch (InvalidArgumentException e) {
-        throw new InvalidArgumentException("kvorum.zone: " + e.getMessage());
-      }
+      Tuning.set("zone", zone, NodeSetup::checkZone);
     }
   }
 

@@ -29,8 +29,9 @@ public final class NodeSetup {
     RatisLogLevels.recommend(logging);
   }
 
-  /** See {@link PlacementControl#checkZone}. */
-  public static void checkZone(String zone) {
+  /** Returns the zone if it passes {@link PlacementControl#checkZone}. */
+  public static String checkZone(String zone) {
     PlacementControl.checkZone(zone);
+    return zone;
   }
 }
