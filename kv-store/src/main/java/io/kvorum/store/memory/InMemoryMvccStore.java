@@ -80,13 +80,8 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public byte @Nullable [] getAt(byte[] key, long ts) {
-    gate.enter();
-    try {
-      Version version = visibleAt(key, ts);
-      return version == null ? null : version.copy(key);
-    } finally {
-      gate.exit();
-    }
+    Version version = visibleAt(key, ts);
+    return version == null ? null : version.copy(key);
   }
 
   /**
@@ -101,18 +96,13 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public @Nullable LargeReference largeAt(byte[] key, long ts) {
-    gate.enter();
-    try {
-      Version version = visibleAt(key, ts);
-      return version == null ? null : version.large();
-    } finally {
-      gate.exit();
-    }
+    Version version = visibleAt(key, ts);
+    return version == null ? null : version.large();
   }
 
   @Override
   public boolean existsAt(byte[] key, long ts) {
-    return call(() -> visibleAt(key, ts) != null);
+    return visibleAt(key, ts) != null;
   }
 
   @Override
@@ -542,9 +532,14 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   }
 
   private @Nullable Version visibleAt(byte[] key, long ts) {
-    ArgumentChecks.readKey(key);
-    ArgumentChecks.timestamp(ts, "ts");
-    return content.visibleAt(key, ts);
+    gate.enter();
+    try {
+      ArgumentChecks.readKey(key);
+      ArgumentChecks.timestamp(ts, "ts");
+      return content.visibleAt(key, ts);
+    } finally {
+      gate.exit();
+    }
   }
 
   private MemoryCursor cursor(KeyRange range, long ts, boolean reverse) {

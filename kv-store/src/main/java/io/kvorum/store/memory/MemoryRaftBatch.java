@@ -46,28 +46,19 @@ final class MemoryRaftBatch implements RaftBatch, Handles.Handle {
 
   @Override
   public synchronized byte @Nullable [] getAt(byte[] key, long ts) {
-    checkOpen();
-    ArgumentChecks.readKey(key);
-    ArgumentChecks.timestamp(ts, "ts");
-    Version version = content.visibleAt(key, ts);
+    Version version = visibleAt(key, ts);
     return version == null ? null : version.copy(key);
   }
 
   @Override
   public synchronized @Nullable LargeReference largeAt(byte[] key, long ts) {
-    checkOpen();
-    ArgumentChecks.readKey(key);
-    ArgumentChecks.timestamp(ts, "ts");
-    Version version = content.visibleAt(key, ts);
+    Version version = visibleAt(key, ts);
     return version == null ? null : version.large();
   }
 
   @Override
   public synchronized long expiryAt(byte[] key, long ts) {
-    checkOpen();
-    ArgumentChecks.readKey(key);
-    ArgumentChecks.timestamp(ts, "ts");
-    Version version = content.visibleAt(key, ts);
+    Version version = visibleAt(key, ts);
     return version == null ? 0 : version.expireAt();
   }
 
@@ -225,5 +216,12 @@ final class MemoryRaftBatch implements RaftBatch, Handles.Handle {
     if (ended) {
       throw new IllegalStateException("the Raft batch is already committed or closed");
     }
+  }
+
+  private @Nullable Version visibleAt(byte[] key, long ts) {
+    checkOpen();
+    ArgumentChecks.readKey(key);
+    ArgumentChecks.timestamp(ts, "ts");
+    return content.visibleAt(key, ts);
   }
 }
