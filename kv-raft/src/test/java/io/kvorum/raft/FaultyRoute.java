@@ -132,7 +132,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
     PeerRequest sent = request;
     if (request instanceof PeerRequest.Submit one) {
       met = take(one.command());
-      sent = new PeerRequest.Submit(changed(one.command()), one.timeoutMillis());
+      sent = new PeerRequest.Submit(changed(one.command()), one.timeoutMillis(), false, "", 0);
     } else if (request instanceof PeerRequest.SubmitAll all) {
       for (ByteString command : all.commands()) {
         Fault its = take(command);
@@ -140,7 +140,11 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
       }
       sent =
           new PeerRequest.SubmitAll(
-              all.commands().stream().map(this::changed).toList(), all.timeoutMillis(), false);
+              all.commands().stream().map(this::changed).toList(),
+              all.timeoutMillis(),
+              false,
+              "",
+              0);
     }
     CompletableFuture<PeerAnswer> answer = inner.ask(peer, sent);
     return switch (met) {

@@ -133,9 +133,9 @@ final class ForwardedWritesTest {
   private PeerAnswer answer(List<ByteString> commands) {
     String address = nodes.address(1);
     try (PeerLinks links =
-        PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 20, PATIENCE)) {
+        PeerLinks.to(address, null, new GrpcNetwork(Dialling.PLAIN), 1 << 20, PATIENCE)) {
       return links
-          .ask(address, new PeerRequest.SubmitAll(commands, PATIENCE.toMillis(), false))
+          .ask(address, new PeerRequest.SubmitAll(commands, PATIENCE.toMillis(), false, "", 0))
           .join();
     }
   }

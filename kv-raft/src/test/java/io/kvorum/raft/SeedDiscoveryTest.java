@@ -99,7 +99,7 @@ class SeedDiscoveryTest {
     for (String claimed : List.of(elsewhere, held)) {
       PeerRequest greeting =
           new PeerRequest.HandshakeRequest(
-              "b", "1/1/1", false, new TreeSet<>(Set.of("a", "b")), claimed);
+              "b", "1/1/1", false, new TreeSet<>(Set.of("a", "b")), claimed, List.of());
       assertThat(b.groups().first().handle().links().ask("a", greeting).join())
           .isInstanceOfSatisfying(
               PeerAnswer.Refused.class, refused -> assertThat(refused.why()).contains(held));

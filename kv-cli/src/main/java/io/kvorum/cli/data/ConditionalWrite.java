@@ -33,12 +33,9 @@ public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> 
   /**
    * Makes those writes whose keys are as expected, and drops the others. It takes several commits
    * only beside keys that keep changing or expiring.
+   *
+   * @param check runs first in each transaction, and throws to end the writes
    */
-  public static Result commit(ReplicatedKv kv, List<ConditionalWrite> writes) {
-    return commit(kv, writes, tx -> {});
-  }
-
-  /** Likewise, unless the check throws. It runs first in each transaction. */
   public static Result commit(
       ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> check) {
     List<ConditionalWrite> pending = new ArrayList<>(writes);

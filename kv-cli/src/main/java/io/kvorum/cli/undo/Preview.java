@@ -28,7 +28,6 @@ final class Preview {
   private final Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
   private final List<String> lines = new ArrayList<>();
   private long keys;
-  private long large;
 
   /**
    * @param shownKeys for each verdict; {@link Long#MAX_VALUE} prints all keys at once, and keeps
@@ -43,9 +42,7 @@ final class Preview {
   /** Counts a key, or a row of the given table. */
   void add(Comparison.Finding finding, @Nullable Rows table) {
     Verdict verdict = finding.verdict();
-    Version wanted = finding.wanted();
     keys++;
-    large += verdict.writes() && wanted != null && wanted.entry().isLarge() ? 1 : 0;
     if (counts.merge(verdict, 1L, Long::sum) <= shownKeys && verdict != Verdict.UNCHANGED) {
       String line =
           String.format(
@@ -96,11 +93,6 @@ final class Preview {
 
   long changes() {
     return Stream.of(Verdict.values()).filter(Verdict::writes).mapToLong(this::count).sum();
-  }
-
-  /** How many large values are to be written. */
-  long largeValues() {
-    return large;
   }
 
   void print() {

@@ -103,17 +103,10 @@ final class Engine implements AutoCloseable {
             : null;
   }
 
-  /** Opens a generation that exists. */
-  static Engine open(Path dir, StoreOptions options, Durability durability, FailStop failStop) {
-    return open(dir, options, null, CacheLimits.USUAL, durability, failStop, false);
-  }
-
-  /** Makes an empty generation. Not durable before {@link #makeDurable}. */
-  static Engine create(Path dir, StoreOptions options, Durability durability, FailStop failStop) {
-    return open(dir, options, null, CacheLimits.USUAL, durability, failStop, true);
-  }
-
-  /** Opens a generation or makes it, with a block cache that others use, too; null for its own. */
+  /**
+   * Opens a generation or makes it, with a block cache that others use, too; null for its own. A
+   * new one is not durable before {@link #makeDurable}.
+   */
   static Engine open(
       Path dir,
       StoreOptions options,

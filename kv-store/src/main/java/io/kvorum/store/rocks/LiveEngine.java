@@ -31,11 +31,6 @@ final class LiveEngine implements AutoCloseable {
 
   private volatile Consumer<StoreFailedException> failureListener = failure -> {};
 
-  /** Owns both from now on. */
-  LiveEngine(Path directory, Generations generations, Engine engine) {
-    this(directory, generations, engine, TombstoneWriter.Pace.USUAL);
-  }
-
   LiveEngine(Path directory, Generations generations, Engine engine, TombstoneWriter.Pace pace) {
     this.generations = generations;
     this.engine = engine;

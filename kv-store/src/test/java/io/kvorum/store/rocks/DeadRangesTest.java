@@ -195,7 +195,8 @@ class DeadRangesTest {
   void runsOfDeletesAreKnownWithoutAScan() {
     Generations generations =
         Generations.open(dir, OPTIONS, null, CacheLimits.USUAL, Durability.of(SyncMode.NOSYNC));
-    try (LiveEngine live = new LiveEngine(dir, generations, generations.openCurrent())) {
+    try (LiveEngine live =
+        new LiveEngine(dir, generations, generations.openCurrent(), TombstoneWriter.Pace.USUAL)) {
       for (int run = 1; run <= 16; run++) {
         PendingBatch batch = live.get().begin();
         for (int i = 100 * (run - 1); i < 100 * run; i++) {

@@ -74,8 +74,14 @@ class EngineFailureTest {
     StoreOptions small =
         StoreOptions.defaults().withMaxValueBytes(VALUE_BYTES).withMemoryBudget(12 << 20);
     try (Engine engine =
-        Engine.create(
-            generation, small, Durability.of(SyncMode.NOSYNC), new FailStop(generation))) {
+        Engine.open(
+            generation,
+            small,
+            null,
+            CacheLimits.USUAL,
+            Durability.of(SyncMode.NOSYNC),
+            new FailStop(generation),
+            /* create= */ true)) {
       Database db = engine.database();
       write(engine, 1, new byte[3 << 20]); // fills the memtable
       Path table = nextTable(generation);
@@ -147,7 +153,14 @@ class EngineFailureTest {
     Path generation = dir.resolve("gen-000001");
     FailStop failStop = new FailStop(generation);
     Engine engine =
-        Engine.create(generation, StoreOptions.defaults(), Durability.of(mode), failStop);
+        Engine.open(
+            generation,
+            StoreOptions.defaults(),
+            null,
+            CacheLimits.USUAL,
+            Durability.of(mode),
+            failStop,
+            /* create= */ true);
     engine.onFailure(told::add);
     write(engine, 1);
     engine.makeDurable();
@@ -167,7 +180,13 @@ class EngineFailureTest {
     unlink(generation);
     Engine reopened =
         Engine.open(
-            generation, StoreOptions.defaults(), Durability.of(mode), new FailStop(generation));
+            generation,
+            StoreOptions.defaults(),
+            null,
+            CacheLimits.USUAL,
+            Durability.of(mode),
+            new FailStop(generation),
+            /* create= */ false);
     try {
       assertThat(reopened.applied()).isEqualTo(new LogPosition(1, 1));
       assertThat(reopened.liveAt(key(1), MvccStore.LATEST, false)).isNotNull();

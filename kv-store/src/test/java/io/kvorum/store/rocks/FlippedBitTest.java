@@ -119,7 +119,7 @@ final class FlippedBitTest {
     }
     // The next open moves the log into a table file.
     Path generation = dir.resolve("gen-000001");
-    try (DatabaseOptions ours = DatabaseOptions.of(StoreOptions.defaults());
+    try (DatabaseOptions ours = DatabaseOptions.of(StoreOptions.defaults(), null);
         DBOptions earlier = new DBOptions();
         Options options =
             new Options(writer == Writer.THIS_RELEASE ? ours.database() : earlier, ours.family());

@@ -23,7 +23,8 @@ class LiveEngineTest {
     Generations generations =
         Generations.open(
             dir, StoreOptions.defaults(), null, CacheLimits.USUAL, Durability.of(SyncMode.SYNC));
-    try (LiveEngine live = new LiveEngine(dir, generations, generations.openCurrent())) {
+    try (LiveEngine live =
+        new LiveEngine(dir, generations, generations.openCurrent(), TombstoneWriter.Pace.USUAL)) {
       assertThatThrownBy(
               () ->
                   live.beginWriting(

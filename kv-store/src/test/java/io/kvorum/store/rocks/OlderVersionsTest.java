@@ -190,8 +190,14 @@ class OlderVersionsTest {
     Filled(Path dir, int versions) {
       Path generation = dir.resolve("gen-000001");
       engine =
-          Engine.create(
-              generation, OPTIONS, Durability.of(SyncMode.NOSYNC), new FailStop(generation));
+          Engine.open(
+              generation,
+              OPTIONS,
+              null,
+              CacheLimits.USUAL,
+              Durability.of(SyncMode.NOSYNC),
+              new FailStop(generation),
+              /* create= */ true);
       for (int ts = 1; ts <= versions; ts += 100) {
         write(ts, Math.min(100, versions + 1 - ts));
       }

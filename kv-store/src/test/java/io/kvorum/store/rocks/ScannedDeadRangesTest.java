@@ -40,7 +40,7 @@ class ScannedDeadRangesTest {
             null,
             CacheLimits.USUAL,
             Durability.of(SyncMode.NOSYNC));
-    live = new LiveEngine(dir, generations, generations.openCurrent());
+    live = new LiveEngine(dir, generations, generations.openCurrent(), TombstoneWriter.Pace.USUAL);
   }
 
   @AfterEach

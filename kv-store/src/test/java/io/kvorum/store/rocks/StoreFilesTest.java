@@ -57,8 +57,14 @@ final class StoreFilesTest {
   @Test
   void aCancelledCompactionIsNoFailure() {
     try (Engine engine =
-        Engine.create(
-            dir, StoreOptions.defaults(), Durability.of(SyncMode.SYNC), new FailStop(dir))) {
+        Engine.open(
+            dir,
+            StoreOptions.defaults(),
+            null,
+            CacheLimits.USUAL,
+            Durability.of(SyncMode.SYNC),
+            new FailStop(dir),
+            /* create= */ true)) {
       engine.database().closing();
       assertThat(engine.database().compact(null, null)).isFalse();
       engine.database().flush();

@@ -4,7 +4,6 @@ package io.kvorum.testkit.chaos;
 import io.kvorum.api.InvalidArgumentException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.Set;
 
 /**
@@ -23,11 +22,6 @@ public record ChaosOptions(
 
   /** The highest rate: histories of more calls take too long to check. */
   public static final int MOST_CALLS_PER_SECOND = 1_000;
-
-  /** Creates options with all kinds of faults. */
-  public ChaosOptions(Path folder, Duration time, long seed, int callsPerSecond) {
-    this(folder, time, seed, callsPerSecond, EnumSet.allOf(Fault.class));
-  }
 
   public ChaosOptions {
     faults = Set.copyOf(faults);

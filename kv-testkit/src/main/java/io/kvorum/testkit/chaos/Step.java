@@ -11,10 +11,4 @@ package io.kvorum.testkit.chaos;
  * @param killsLeader whether the leader is killed while the fault is under way
  * @param lasts whether the fault of one replica continues until all other replicas have written
  */
-record Step(Fault fault, int victim, long millis, boolean killsLeader, boolean lasts) {
-
-  /** A fault that is repaired after its duration. */
-  Step(Fault fault, int victim, long millis, boolean killsLeader) {
-    this(fault, victim, millis, killsLeader, false);
-  }
-}
+record Step(Fault fault, int victim, long millis, boolean killsLeader, boolean lasts) {}

@@ -35,7 +35,7 @@ class ChangingGroupTest {
 
   @Test
   void aDeadReplicaIsReplaced() {
-    check(3, new Step(Fault.REPLACE, LEADER, 400, false));
+    check(3, new Step(Fault.REPLACE, LEADER, 400, false, false));
   }
 
   @Test
@@ -49,27 +49,27 @@ class ChangingGroupTest {
   void deadReplicasAreReplacedOneAfterTheOther() {
     check(
         3,
-        new Step(Fault.REPLACE, 0, 400, true),
-        new Step(Fault.REPLACE, 1, 400, true),
-        new Step(Fault.REPLACE, 2, 400, true));
+        new Step(Fault.REPLACE, 0, 400, true, false),
+        new Step(Fault.REPLACE, 1, 400, true, false),
+        new Step(Fault.REPLACE, 2, 400, true, false));
   }
 
   @Test
   @Tag("nightly")
   void allReplicasAreRestartedOneAfterTheOtherAtNewPorts() {
-    check(3, move(0), move(1), move(2), new Step(Fault.KILL, LEADER, 1_000, false), move(0));
+    check(3, move(0), move(1), move(2), new Step(Fault.KILL, LEADER, 1_000, false, false), move(0));
   }
 
   private static Step add() {
-    return new Step(Fault.ADD, 0, 400, true);
+    return new Step(Fault.ADD, 0, 400, true, false);
   }
 
   private static Step remove(int member) {
-    return new Step(Fault.REMOVE, member, 400, true);
+    return new Step(Fault.REMOVE, member, 400, true, false);
   }
 
   private static Step move(int member) {
-    return new Step(Fault.MOVE, member, 400, false);
+    return new Step(Fault.MOVE, member, 400, false, false);
   }
 
   private void check(int replicas, Step... steps) {

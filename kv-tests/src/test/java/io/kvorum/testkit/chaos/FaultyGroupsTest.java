@@ -57,7 +57,7 @@ class FaultyGroupsTest {
             Fault kind = KINDS.get(i % KINDS.size());
             String victim = round.leader();
             System.out.println(victim + " " + kind);
-            maker.make(new Step(kind, 0, random.nextInt(MAX_MILLIS), false), victim);
+            maker.make(new Step(kind, 0, random.nextInt(MAX_MILLIS), false, false), victim);
           }
           round.awaitMerge();
         });

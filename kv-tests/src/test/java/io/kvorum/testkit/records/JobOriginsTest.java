@@ -128,14 +128,14 @@ class JobOriginsTest {
   void failingJobsAreCountedAmongManyOthers() throws Exception {
     Stream.of("x", "y").forEach(text -> queue.enqueueIfAbsent(text, new Task(text)));
     try (Workers unused = failingWorkers()) {
-      await(() -> jobs.counts().of(JobState.DELAYED).value() == 2);
+      await(() -> jobs.counts().byState().get(JobState.DELAYED).value() == 2);
     }
     assertThat(jobs.counts().failing()).isEqualTo(new Count(2, true));
 
     enqueue(1200, Duration.ofDays(1));
     enqueue(3, Duration.ZERO);
     JobCounts counts = jobs.counts();
-    assertThat(Stream.of(JobState.values()).map(counts::of))
+    assertThat(Stream.of(JobState.values()).map(counts.byState()::get))
         .allMatch(Count::isExact)
         .map(Count::value)
         .containsExactly(3L, 1202L, 0L, 0L, 0L);
@@ -143,7 +143,7 @@ class JobOriginsTest {
     assertThat(jobs.failing()).map(JobEntry::id).containsExactlyInAnyOrder("x", "y");
 
     enqueue(1200, Duration.ZERO);
-    assertThat(jobs.counts().of(JobState.WAITING))
+    assertThat(jobs.counts().byState().get(JobState.WAITING))
         .isEqualTo(new Count(JobCounts.MAX_TICKETS, false));
   }
 
@@ -237,7 +237,7 @@ class JobOriginsTest {
     kv.put(kv.scan(KeyRange.prefix(bytes("q/live/ready/")), 1).get(0).key(), bytes("damaged"));
     kv.put(bytes("q/count/dead/0"), Codec.int64().encode(1L));
 
-    assertThat(jobs.counts().of(JobState.WAITING)).isEqualTo(new Count(1, true));
+    assertThat(jobs.counts().byState().get(JobState.WAITING)).isEqualTo(new Count(1, true));
     assertThat(new Findings(Schemas.of(kv)).find())
         .map(Findings.Finding::kind)
         .containsExactly(Findings.Kind.DEAD_LETTERS);

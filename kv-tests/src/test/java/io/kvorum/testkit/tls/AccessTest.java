@@ -117,7 +117,8 @@ class AccessTest {
     await().atMost(PATIENCE).until(() -> ask(4, remove) instanceof PeerAnswer.Done);
     assertThat(ask(2, new PeerRequest.ReadIndex("n1", 1_000, false)).toString())
         .contains("cannot be authenticated as replica n1");
-    assertThat(ask(3, new PeerRequest.AddMember("web", at(3), 1_000)).toString()).contains(REFUSED);
+    assertThat(ask(3, new PeerRequest.AddMember("web", at(3), 1_000, false, "")).toString())
+        .contains(REFUSED);
 
     try (Warnings warnings = new Warnings(Identities.class)) {
       start(replica("web", 5).seeds(at(1)));
@@ -184,7 +185,9 @@ class AccessTest {
             new Request.Staged(1, 1, true),
             new Request.Received(1, List.of(Mutation.delete(KEY))),
             new Request.FinishUpload(1, KEY, 1, 1, 0, 0, 0, 1))) {
-      assertThat(ask(3, new PeerRequest.Submit(Commands.of(own), PATIENCE.toMillis())).toString())
+      assertThat(
+              ask(3, new PeerRequest.Submit(Commands.of(own), PATIENCE.toMillis(), false, "", 0))
+                  .toString())
           .contains(REFUSED);
     }
     assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
@@ -217,7 +220,7 @@ class AccessTest {
     List<ByteString> commands =
         List.of(
             Commands.write(List.of(Mutation.delete(KEY))), Commands.of(new Request.Watermark(1)));
-    PeerRequest both = new PeerRequest.SubmitAll(commands, PATIENCE.toMillis(), false);
+    PeerRequest both = new PeerRequest.SubmitAll(commands, PATIENCE.toMillis(), false, "", 0);
 
     for (int readerOrStranger : List.of(2, 4)) {
       assertThat(((PeerAnswer.Answers) ask(readerOrStranger, both)).each())
@@ -252,7 +255,9 @@ class AccessTest {
     }
     Request ahead =
         new Request.Clock(n1.kv().put(KEY, KEY).timestamp() + 1, Request.Clock.Kind.FOLLOW);
-    assertThat(ask(2, new PeerRequest.Submit(Commands.of(ahead), PATIENCE.toMillis())).toString())
+    assertThat(
+            ask(2, new PeerRequest.Submit(Commands.of(ahead), PATIENCE.toMillis(), false, "", 0))
+                .toString())
         .contains(REFUSED);
   }
 
@@ -415,7 +420,7 @@ class AccessTest {
 
   private PeerAnswer ask(int client, PeerRequest request) {
     try (PeerLinks links =
-        PeerLinks.to(at(1), new GrpcNetwork(dialling(client)), 1 << 20, PATIENCE)) {
+        PeerLinks.to(at(1), null, new GrpcNetwork(dialling(client)), 1 << 20, PATIENCE)) {
       return links.ask(at(1), request).join();
     }
   }

@@ -86,6 +86,7 @@ final class FarGroupsOverTlsTest {
             List.of(address),
             PATIENCE,
             options(authority, host).transport().dialling(),
+            null,
             Scheduler.SYSTEM)) {
       return nodes.ranges();
     }

@@ -149,7 +149,13 @@ class StrangersTest {
     TlsOptions other =
         AUTHORITY.files(folder.resolve("other"), AUTHORITY.certify("127.0.0.9")).options();
     Dialling dialling = other.transport().dialling();
-    try (PeerLinks links = PeerLinks.to(ADDRESSES.get("n1"), new GrpcNetwork(dialling), LONGEST)) {
+    try (PeerLinks links =
+        PeerLinks.to(
+            ADDRESSES.get("n1"),
+            null,
+            new GrpcNetwork(dialling),
+            LONGEST,
+            Duration.ofSeconds(10))) {
       assertThat(ask(links, new PeerRequest.AskMembers())).isInstanceOf(PeerAnswer.Members.class);
       assertThat(ask(links, new PeerRequest.RemoveMember("n2", 1_000)))
           .isInstanceOfSatisfying(
@@ -185,7 +191,12 @@ class StrangersTest {
   @Test
   void plainTextIsRefused() {
     try (PeerLinks links =
-        PeerLinks.to(ADDRESSES.get("n1"), new GrpcNetwork(Dialling.PLAIN), LONGEST)) {
+        PeerLinks.to(
+            ADDRESSES.get("n1"),
+            null,
+            new GrpcNetwork(Dialling.PLAIN),
+            LONGEST,
+            Duration.ofSeconds(10))) {
       assertThatThrownBy(() -> ask(links, new PeerRequest.AskMembers())).isNotNull();
     }
   }
@@ -216,7 +227,11 @@ class StrangersTest {
 
   private static PeerLinks links(String from) {
     return PeerLinks.to(
-        ADDRESSES.get("n1"), new GrpcNetwork(OPTIONS.get(from).transport().dialling()), LONGEST);
+        ADDRESSES.get("n1"),
+        null,
+        new GrpcNetwork(OPTIONS.get(from).transport().dialling()),
+        LONGEST,
+        Duration.ofSeconds(10));
   }
 
   private static PeerAnswer ask(PeerLinks links, PeerRequest request) {

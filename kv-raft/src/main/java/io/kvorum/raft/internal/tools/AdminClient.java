@@ -90,19 +90,6 @@ public final class AdminClient implements AutoCloseable {
   private final MembersChange change;
 
   /**
-   * Connects when it is first asked.
-   *
-   * @param addresses {@code host:port} of one or more members
-   * @param timeout of each call
-   * @param dialling in plain text, or by TLS with a certificate of a member
-   * @throws io.kvorum.api.InvalidArgumentException if an address is invalid
-   */
-  public AdminClient(
-      List<String> addresses, Duration timeout, Dialling dialling, Scheduler scheduler) {
-    this(addresses, timeout, dialling, null, scheduler);
-  }
-
-  /**
    * Connects to an additional group of these nodes.
    *
    * @param name as in {@link io.kvorum.raft.KvGroups}; null: their first group

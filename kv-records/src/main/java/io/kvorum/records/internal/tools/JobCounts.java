@@ -16,7 +16,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -35,10 +34,6 @@ public record JobCounts(Map<JobState, Count> byState, Count failing, List<Locate
 
   /** A number of jobs. If it is not exact, there are at least that many. */
   public record Count(long value, boolean isExact) {}
-
-  public Count of(JobState state) {
-    return Objects.requireNonNull(byState.get(state));
-  }
 
   static JobCounts read(
       JobReader snapshot, FailingJobs index, QueueGauges.Reading totals, long now) {

@@ -31,7 +31,6 @@ import io.kvorum.records.internal.table.RowStore;
 import io.kvorum.records.internal.table.RowWrite;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -405,11 +404,6 @@ public final class Rows {
           .forEach(entry -> tx.delete(entry.key()));
     }
     return newRows;
-  }
-
-  /** Makes a row expire some time after the commit. Returns false if there is none. */
-  public boolean expireAfter(Transaction tx, byte[] key, Duration timeToLive) {
-    return store.ifPresent(tx, key, row -> row.expire(Expiry.after(timeToLive)));
   }
 
   /** Deletes a row, even a damaged one. Returns false if there is none. */

@@ -112,13 +112,8 @@ public final class DatabaseOptions implements AutoCloseable {
     }
   }
 
-  /** For a store with these options. */
-  public static DatabaseOptions of(StoreOptions options) {
-    return of(options, null);
-  }
-
   /** For a store with a cache that others use, too; null for a cache of its own. */
-  static DatabaseOptions of(StoreOptions options, @Nullable BlockCache shared) {
+  public static DatabaseOptions of(StoreOptions options, @Nullable BlockCache shared) {
     RocksLibrary.load();
     NativeStack natives = new NativeStack();
     try {

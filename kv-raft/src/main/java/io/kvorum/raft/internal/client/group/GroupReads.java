@@ -56,11 +56,6 @@ public class GroupReads {
     this.lifecycle = lifecycle;
   }
 
-  /** Creates reads of the same store as {@code other}. */
-  GroupReads(GroupReads other, TimestampSource timestamps) {
-    this(other.store, other.large, timestamps, other.readers, other.lifecycle);
-  }
-
   /** The entries that a scan asks for. */
   public record Scan(KeyRange range, boolean reverse, int limit) {}
 

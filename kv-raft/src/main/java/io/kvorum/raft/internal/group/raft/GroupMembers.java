@@ -32,11 +32,6 @@ public final class GroupMembers {
     return raft.configuration().voters();
   }
 
-  /** The index of the log entry that names the members; negative while only the settings do. */
-  public long index() {
-    return raft.configuration().index();
-  }
-
   /** The voters; during a change of members also the leaving voters. */
   public SortedMap<String, String> voters() {
     RaftGroup.Configuration now = raft.configuration();

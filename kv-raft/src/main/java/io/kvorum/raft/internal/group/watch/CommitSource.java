@@ -2,8 +2,6 @@
 package io.kvorum.raft.internal.group.watch;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.StoreReader;
-import io.kvorum.raft.internal.group.read.ForkCheck;
 import java.util.function.LongSupplier;
 
 /** The commits of one group, on this node or on others. Thread-safe. */
@@ -16,9 +14,4 @@ public interface CommitSource {
    * @param reached a timestamp that the group has reached for certain
    */
   CommitReader open(KeyRange range, long afterTs, long startTs, LongSupplier reached);
-
-  /** The commits that a store remembers. */
-  static CommitSource of(StoreReader store) {
-    return new StoredCommits(store, new ForkCheck(store));
-  }
 }

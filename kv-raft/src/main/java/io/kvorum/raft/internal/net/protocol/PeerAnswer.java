@@ -255,12 +255,7 @@ public sealed interface PeerAnswer {
    * @param ownUpTo see {@link RecentChecksums#ownUpTo}
    */
   record Checksums(UUID history, List<RecentChecksums.Mark> marks, long ownUpTo)
-      implements PeerAnswer {
-    /** Of a replica without copied entries. */
-    public Checksums(UUID history, List<RecentChecksums.Mark> marks) {
-      this(history, marks, RecentChecksums.ALL);
-    }
-  }
+      implements PeerAnswer {}
 
   /**
    * The writes of the group are held up.

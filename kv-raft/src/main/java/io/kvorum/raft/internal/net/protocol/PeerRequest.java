@@ -35,18 +35,7 @@ public sealed interface PeerRequest {
    */
   record Submit(
       ByteString command, long timeoutMillis, boolean mayForward, String waiter, long firstSendBy)
-      implements Expects<PeerAnswer.Applied> {
-
-    /** Without a waiter. */
-    public Submit(ByteString command, long timeoutMillis, boolean mayForward) {
-      this(command, timeoutMillis, mayForward, "", 0);
-    }
-
-    /** For the leader alone. */
-    public Submit(ByteString command, long timeoutMillis) {
-      this(command, timeoutMillis, false);
-    }
-  }
+      implements Expects<PeerAnswer.Applied> {}
 
   /** Several {@link Submit}s in one message. */
   record SubmitAll(
@@ -62,11 +51,6 @@ public sealed interface PeerRequest {
 
     public SubmitAll {
       commands = List.copyOf(commands);
-    }
-
-    /** Without a waiter. */
-    public SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward) {
-      this(commands, timeoutMillis, mayForward, "", 0);
     }
 
     /** The requests that this one stands for. */
@@ -148,14 +132,7 @@ public sealed interface PeerRequest {
       SortedSet<String> members,
       String address,
       List<String> earlier)
-      implements Expects<PeerAnswer.HandshakeResponse> {
-
-    /** Without earlier starts. */
-    public HandshakeRequest(
-        String asker, String start, boolean isAdmitted, SortedSet<String> members, String address) {
-      this(asker, start, isAdmitted, members, address, List.of());
-    }
-  }
+      implements Expects<PeerAnswer.HandshakeResponse> {}
 
   /** What does the clock of your host say, and what can your release do? */
   record Clock() implements Expects<PeerAnswer.Clock> {}
@@ -184,13 +161,7 @@ public sealed interface PeerRequest {
    * @param caller for the audit log; may be empty
    */
   record AddMember(String id, String address, long timeoutMillis, boolean asLearner, String caller)
-      implements Expects<PeerAnswer.Done> {
-
-    /** As a voter, for an unknown caller. */
-    public AddMember(String id, String address, long timeoutMillis) {
-      this(id, address, timeoutMillis, false, "");
-    }
-  }
+      implements Expects<PeerAnswer.Done> {}
 
   /**
    * You lead: remove this replica from the group. Answered as {@link AddMember}.

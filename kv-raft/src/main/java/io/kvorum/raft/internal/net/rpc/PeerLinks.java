@@ -104,20 +104,6 @@ public final class PeerLinks implements Peers, AutoCloseable {
     this.silenceMillis = silenceMillis;
   }
 
-  /**
-   * A connection to one replica of which nothing but the address is known; the address also serves
-   * as the name.
-   */
-  public static PeerLinks to(String address, Network network, int longestMessage) {
-    return to(address, network, longestMessage, SHORT);
-  }
-
-  /** A connection to one address, with a timeout for requests. */
-  public static PeerLinks to(
-      String address, Network network, int longestMessage, Duration timeout) {
-    return to(address, null, network, longestMessage, timeout);
-  }
-
   /** A connection to any group of the node at an address; null: its first group. */
   public static PeerLinks to(
       String address, @Nullable UUID group, Network network, int longestMessage, Duration timeout) {

@@ -150,11 +150,6 @@ public final class Membership {
         && (now.voters().containsKey(server.self()) || now.learners().containsKey(server.self()));
   }
 
-  /** The index of the log entry that names the members; negative while only the settings do. */
-  public long index() {
-    return members.index();
-  }
-
   /** The names of the members without this replica. */
   public Set<String> others() {
     Set<String> others = new TreeSet<>(addresses().keySet());

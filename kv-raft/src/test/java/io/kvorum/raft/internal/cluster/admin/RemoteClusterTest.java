@@ -115,7 +115,9 @@ class RemoteClusterTest {
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining(address)
         .hasMessageEndingWith("refused");
-    try (PeerLinks links = PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 20)) {
+    try (PeerLinks links =
+        PeerLinks.to(
+            address, null, new GrpcNetwork(Dialling.PLAIN), 1 << 20, Duration.ofSeconds(10))) {
       assertThatThrownBy(change(address, links)::join)
           .as("a change that was never sent")
           .hasCauseInstanceOf(UnavailableException.class);
@@ -128,6 +130,7 @@ class RemoteClusterTest {
         PeerLinks links =
             PeerLinks.to(
                 "127.0.0.1:" + server.getLocalPort(),
+                null,
                 new GrpcNetwork(Dialling.PLAIN),
                 1 << 20,
                 PATIENCE)) {

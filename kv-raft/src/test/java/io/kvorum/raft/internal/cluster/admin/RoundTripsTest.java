@@ -64,7 +64,7 @@ final class RoundTripsTest {
 
       String address = Objects.requireNonNull(node.members().get("n1")).address();
       try (PeerLinks links =
-          PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
+          PeerLinks.to(address, null, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
         Server relay = relay(address, links);
         try (RemoteCluster cluster =
             new RemoteCluster(
@@ -103,7 +103,7 @@ final class RoundTripsTest {
       long ts = node.kv().put(key(1), key(1)).timestamp();
       String address = Objects.requireNonNull(node.members().get("n1")).address();
       try (PeerLinks links =
-          PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
+          PeerLinks.to(address, null, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
         Function<CallProto.Builder, PeerAnswer> ask =
             call -> links.ask(address, new PeerRequest.Call(call.build())).join();
         PeerAnswer opened =
@@ -128,7 +128,7 @@ final class RoundTripsTest {
               CallProto.newBuilder().setScan(Protos.applied(ts).setPin(true)).build());
       for (int client = 0; client < 5; client++) { // more than the member keeps for all
         try (PeerLinks links =
-            PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
+            PeerLinks.to(address, null, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
           for (int i = 0; i < 64; i++) {
             await()
                 .pollDelay(Duration.ZERO)

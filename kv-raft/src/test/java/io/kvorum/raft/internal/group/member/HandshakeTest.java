@@ -53,7 +53,8 @@ class HandshakeTest {
         new Incarnation(1_000, start, 1).toString(),
         true,
         new TreeSet<>(Set.of(members)),
-        address);
+        address,
+        List.of());
   }
 
   /** Its own log may still name the old address, so a majority could miss each other for ever. */

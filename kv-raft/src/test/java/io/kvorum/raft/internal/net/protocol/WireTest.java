@@ -38,17 +38,17 @@ class WireTest {
 
   private static final List<PeerRequest> REQUESTS =
       List.of(
-          new PeerRequest.Submit(BODY, 258),
-          new PeerRequest.Submit(ByteString.EMPTY, 0, true),
+          new PeerRequest.Submit(BODY, 258, false, "", 0),
+          new PeerRequest.Submit(ByteString.EMPTY, 0, true, "", 0),
           new PeerRequest.Submit(BODY, 258, false, "n2", -5),
-          new PeerRequest.SubmitAll(List.of(BODY, ByteString.EMPTY), 258, true),
+          new PeerRequest.SubmitAll(List.of(BODY, ByteString.EMPTY), 258, true, "", 0),
           new PeerRequest.SubmitAll(List.of(BODY, BODY), 258, false, "n2", -5),
           new PeerRequest.TermProbe(""),
           new PeerRequest.ReadIndex("n2", 5, false),
           new PeerRequest.ReadIndex("n2", 5, true, OptionalLong.of(0)),
           new PeerRequest.Transfer("n3", 5),
           new PeerRequest.HandshakeRequest(
-              "n2", "5/1/a", true, new TreeSet<>(List.of("n1", "n2")), "h:1"),
+              "n2", "5/1/a", true, new TreeSet<>(List.of("n1", "n2")), "h:1", List.of()),
           new PeerRequest.Clock(),
           new PeerRequest.ReadLease(
               PeerRequest.ReadLease.Step.RETURN, "n2", "1", 7, OptionalLong.of(3)),
@@ -56,7 +56,7 @@ class WireTest {
           new PeerRequest.AskMembers(2_000),
           new PeerRequest.PrepareHandOver("n2"),
           new PeerRequest.AskNodeStatus(),
-          new PeerRequest.AddMember("a", "b:1", 5),
+          new PeerRequest.AddMember("a", "b:1", 5, false, ""),
           new PeerRequest.RemoveMember("a", 5),
           new PeerRequest.Checksums(0),
           new PeerRequest.Pause(700),
@@ -122,7 +122,8 @@ class WireTest {
               NodeStatusProto.newBuilder().setId("n1").setIsNew(true).build()),
           new PeerAnswer.Closed(7, 8),
           new PeerAnswer.NodeStatus(Map.of("a", "=", "b", "")),
-          new PeerAnswer.Checksums(new UUID(1, -2), List.of(new RecentChecksums.Mark(8, -9))),
+          new PeerAnswer.Checksums(
+              new UUID(1, -2), List.of(new RecentChecksums.Mark(8, -9)), RecentChecksums.ALL),
           new PeerAnswer.Checksums(new UUID(1, -2), List.of(), RecentChecksums.NONE),
           new PeerAnswer.Paused(7, 8, List.of(new TransactionId(1, 2))),
           new PeerAnswer.Heartbeats(List.of(ByteString.EMPTY, BODY)),
@@ -165,7 +166,8 @@ class WireTest {
 
   @Test
   void aMessageIsItsVersionAndPlainProtobuf() throws IOException {
-    ByteString message = Wire.encode(new Addressed(null, null, new PeerRequest.Submit(BODY, 258)));
+    ByteString message =
+        Wire.encode(new Addressed(null, null, new PeerRequest.Submit(BODY, 258, false, "", 0)));
 
     assertThat(HexFormat.of().formatHex(message.toByteArray()))
         .isEqualTo("02" + "188202" + "5000" + "7a04626f6479");

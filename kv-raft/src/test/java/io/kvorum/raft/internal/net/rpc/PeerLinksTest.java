@@ -91,7 +91,7 @@ class PeerLinksTest {
     assertThat(get(all.ask("b", new PeerRequest.ReadIndex("a", 5, true))))
         .isEqualTo(new PeerAnswer.Done());
     ByteString large = ByteString.copyFrom(new byte[32 << 20]);
-    assertThat(get(all.ask("b", new PeerRequest.Submit(large, 5))))
+    assertThat(get(all.ask("b", new PeerRequest.Submit(large, 5, false, "", 0))))
         .isEqualTo(new PeerAnswer.Applied(large));
     assertThat(get(all.ask("b", new PeerRequest.Transfer("a", 5))))
         .isEqualTo(new PeerAnswer.Done());
@@ -118,7 +118,8 @@ class PeerLinksTest {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
     CompletableFuture<PeerAnswer> answer =
-        all.ask("b", new PeerRequest.Submit(ByteString.copyFrom(new byte[4 << 20]), 5));
+        all.ask(
+            "b", new PeerRequest.Submit(ByteString.copyFrom(new byte[4 << 20]), 5, false, "", 0));
     Asked write = next();
     Asked arrival = next();
     assertThat(all.isSending()).isFalse();
@@ -153,8 +154,11 @@ class PeerLinksTest {
   void theNetworksThreadTakesTheAnswersToWrites() throws Exception {
     serve(this::later);
     links(Duration.ofSeconds(30));
-    assertThat(isTakenByTheNetwork(new PeerRequest.Submit(ByteString.EMPTY, 5))).isTrue();
-    assertThat(isTakenByTheNetwork(new PeerRequest.SubmitAll(List.of(ByteString.EMPTY), 5, false)))
+    assertThat(isTakenByTheNetwork(new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0)))
+        .isTrue();
+    assertThat(
+            isTakenByTheNetwork(
+                new PeerRequest.SubmitAll(List.of(ByteString.EMPTY), 5, false, "", 0)))
         .isTrue();
     assertThat(isTakenByTheNetwork(new PeerRequest.Transfer("a", 5))).isFalse();
   }
@@ -186,7 +190,9 @@ class PeerLinksTest {
 
     assertThat(isTakenByTheNetwork(new PeerRequest.Call(get))).isTrue();
     assertThat(isTakenByTheNetwork(new PeerRequest.Call(cursor))).isFalse();
-    assertThat(isTakenByTheNetwork(new PeerRequest.Submit(ByteString.copyFromUtf8("w"), 5)))
+    assertThat(
+            isTakenByTheNetwork(
+                new PeerRequest.Submit(ByteString.copyFromUtf8("w"), 5, false, "", 0)))
         .isTrue();
 
     assertThat(handledOnLoop).containsExactly(true, false, false);
@@ -204,9 +210,10 @@ class PeerLinksTest {
           return atOnce(request);
         });
     PeerLinks all = links(Duration.ofSeconds(30));
-    CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
+    CompletableFuture<PeerAnswer> write =
+        all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
     CompletableFuture<PeerAnswer> behind =
-        all.ask("b", new PeerRequest.SubmitAll(List.of(ByteString.EMPTY), 5, false));
+        all.ask("b", new PeerRequest.SubmitAll(List.of(ByteString.EMPTY), 5, false, "", 0));
     assertThat(get(all.ask("b", PROBE))).isEqualTo(new PeerAnswer.Term(7, 8));
     assertThat(write).isNotDone();
     assertThat(behind).isNotDone();
@@ -229,7 +236,7 @@ class PeerLinksTest {
     Asked first = next();
     Asked second = next();
     for (int i = 0; i < 20; i++) {
-      assertThat(get(all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5))))
+      assertThat(get(all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0))))
           .isEqualTo(new PeerAnswer.Applied(ByteString.EMPTY));
     }
     assertThat(asked).isEmpty();
@@ -259,7 +266,8 @@ class PeerLinksTest {
   void aPeerThatDiesMayHaveSeenWhatItWasAsked() throws Exception {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
-    CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
+    CompletableFuture<PeerAnswer> write =
+        all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
     CompletableFuture<PeerAnswer> probe = all.ask("b", PROBE);
     next();
     next();
@@ -320,7 +328,8 @@ class PeerLinksTest {
   void aPeerThatAnswersNothingAtAllIsGivenUp() throws Exception {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
-    CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
+    CompletableFuture<PeerAnswer> write =
+        all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
     clock.advance(Duration.ofMillis(SILENCE_MILLIS / 2));
     all.poll();
     assertThat(write).isNotDone();
@@ -343,7 +352,8 @@ class PeerLinksTest {
     PeerLinks all = links(Duration.ofSeconds(30));
     untilAnswered(all);
     probes.set(0);
-    CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
+    CompletableFuture<PeerAnswer> write =
+        all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
     for (int looks = 1; looks <= 5; looks++) {
       clock.advance(Duration.ofMillis(SILENCE_MILLIS / 2));
       all.poll();
@@ -359,7 +369,8 @@ class PeerLinksTest {
   void anAnswerCountsThoughItsCallerHasGivenUp() throws Exception {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
-    CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
+    CompletableFuture<PeerAnswer> write =
+        all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
     Asked first = next();
     assertThat(write.cancel(false)).isTrue();
     first.answer().complete(DONE);
@@ -409,7 +420,8 @@ class PeerLinksTest {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
     CompletableFuture<PeerAnswer> probe = all.ask("b", PROBE);
-    CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
+    CompletableFuture<PeerAnswer> write =
+        all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
     next();
     next();
     all.close();

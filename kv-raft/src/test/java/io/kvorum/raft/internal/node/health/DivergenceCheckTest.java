@@ -45,14 +45,20 @@ final class DivergenceCheckTest {
         ? CompletableFuture.failedFuture(new IOException("away"))
         : CompletableFuture.completedFuture(
             switch (peer.charAt(0)) {
-              case 'e' -> new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 99)));
-              case 'b' -> new PeerAnswer.Checksums(HISTORY, List.of(new Mark(8, 88)));
+              case 'e' ->
+                  new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 99)), RecentChecksums.ALL);
+              case 'b' ->
+                  new PeerAnswer.Checksums(HISTORY, List.of(new Mark(8, 88)), RecentChecksums.ALL);
               case 'd' ->
-                  new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 1), new Mark(8, 88)));
+                  new PeerAnswer.Checksums(
+                      HISTORY, List.of(new Mark(9, 1), new Mark(8, 88)), RecentChecksums.ALL);
               case 'c' ->
                   new PeerAnswer.Checksums(HISTORY, List.of(new Mark(9, 1)), RecentChecksums.NONE);
-              case 'u' -> new PeerAnswer.Checksums(HISTORY, List.of(new Mark(7, 1)));
-              case 'f' -> new PeerAnswer.Checksums(new UUID(2, 2), List.of(new Mark(9, 1)));
+              case 'u' ->
+                  new PeerAnswer.Checksums(HISTORY, List.of(new Mark(7, 1)), RecentChecksums.ALL);
+              case 'f' ->
+                  new PeerAnswer.Checksums(
+                      new UUID(2, 2), List.of(new Mark(9, 1)), RecentChecksums.ALL);
               default -> new PeerAnswer.Refused(Refusal.INVALID, "unknown kind");
             });
   }
