@@ -11,7 +11,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Finds and runs the machine's programs, such as a compiler or {@code openssl}. */
+/**
+ * Finds and runs the machine's programs, such as a compiler or {@code openssl}. Public only for the
+ * test kit's other packages and the benchmarks.
+ *
+ * @hidden
+ */
 public final class Programs {
 
   private static final long LIMIT_MINUTES = 5;
