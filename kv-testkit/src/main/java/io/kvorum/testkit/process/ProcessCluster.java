@@ -218,7 +218,8 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * As {@link #restart(String)}.
+   * Starts a replica again on what is left of its directory, after killing it if it runs; waits
+   * until it runs.
    *
    * @param more settings for this start alone
    */
