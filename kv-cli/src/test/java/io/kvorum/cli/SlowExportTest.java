@@ -3,8 +3,12 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Files;
@@ -17,13 +21,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An export of one range survives a reader that stalls beyond the store's retention. */
+/**
+ * An export holds its snapshot while its reader stalls beyond the store's retention. Its cursor
+ * alone would outlast that too, but not the loss of its member, and it serves no later table.
+ */
 @Tag("slow")
 @Timeout(300)
 final class SlowExportTest {
 
   private static final Duration RETENTION = Duration.ofSeconds(2);
   private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final byte[] MARK = "mark".getBytes(UTF_8);
 
   /** Of 50 KB each: more than a pipe and the pages of a cursor hold. */
   private static final long ROWS = 120;
@@ -47,6 +55,8 @@ final class SlowExportTest {
       Process export = Run.process(dir, line.split(" ", -1)).start();
       try {
         assertThat(export.getInputStream().read()).isEqualTo('{');
+        ReplicatedKv kv = cluster.awaitKv();
+        ReadOptions begun = ReadOptions.at(kv.put(MARK, MARK).timestamp());
         await()
             .during(RETENTION.multipliedBy(3))
             .atMost(PATIENCE)
@@ -55,10 +65,17 @@ final class SlowExportTest {
                   notes.put(new Note(ROWS, "meanwhile"));
                   return export.isAlive();
                 });
+        assertThat(kv.get(MARK, begun)).isEqualTo(MARK);
         String rest = new String(export.getInputStream().readAllBytes(), UTF_8);
 
         assertThat(export.waitFor()).as(Files.readString(dir.resolve("err"))).isZero();
         assertThat(rest.replace("x", "")).contains("before").doesNotContain("meanwhile");
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () ->
+                    assertThatThrownBy(() -> kv.get(MARK, begun))
+                        .isInstanceOf(ReadTimestampCompactedException.class));
       } finally {
         export.destroyForcibly();
       }
