@@ -220,15 +220,16 @@ final class DiagnosisTest {
     try (LocalCluster cluster = start()) {
       ReplicatedKv kv = cluster.awaitFollower().kv();
       AtomicInteger reruns = new AtomicInteger();
-      Function<Transaction, Integer> body =
-          tx -> {
-            tx.get(bytes("sum"));
-            LockSupport.parkNanos(5_000_000); // so that the bodies overlap
-            tx.put(bytes("sum"), bytes("1"));
-            return reruns.incrementAndGet();
-          };
 
       while (reruns.get() < 130) {
+        Overlap bothHaveRead = new Overlap();
+        Function<Transaction, Integer> body =
+            tx -> {
+              tx.get(bytes("sum"));
+              bothHaveRead.await();
+              tx.put(bytes("sum"), bytes("1"));
+              return reruns.incrementAndGet();
+            };
         CompletableFuture<Integer> other = kv.transactAsync(body);
         kv.transact(body);
         other.join();

@@ -382,11 +382,12 @@ final class HotKeyTest {
       byte[] key = bytes("a/early" + round);
       AtomicInteger runs = new AtomicInteger();
       AtomicLong entriesApart = new AtomicLong();
+      Overlap bothHaveRead = new Overlap();
       Function<Transaction, Long> body =
           tx -> {
             runs.incrementAndGet();
             long next = increment(tx, key);
-            LockSupport.parkNanos(next == 1 ? 5_000_000 : 0); // so that both find no value
+            bothHaveRead.await();
             tx.onCommit(
                 commit -> entriesApart.addAndGet((next == 1 ? -1 : 1) * commit.position().index()));
             return next;
