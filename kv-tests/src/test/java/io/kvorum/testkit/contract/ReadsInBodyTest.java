@@ -209,6 +209,70 @@ final class ReadsInBodyTest {
         });
   }
 
+  @Test
+  void aMergeIsRefusedOnlyOnceItsCallerReachesAnOwnWrite() {
+    stores.forEach(
+        kv -> {
+          Table<String, Booking> visits = visits(kv, "visits");
+          var merged = visits.entriesBy("by-room").underAny(List.of("a", "b", "c"));
+          List<Consumer<Table<String, Booking>>> writes =
+              List.of(
+                  own -> own.put(new Booking("g100", "a", 2)),
+                  own -> own.remove("g100"),
+                  own -> own.insert(new Booking("g100", "c", 1)));
+          for (Consumer<Table<String, Booking>> write : writes) {
+            visits.remove("g100");
+            if (write != writes.get(2)) {
+              visits.put(new Booking("g100", "a", 1));
+            }
+            kv.transact(
+                tx -> {
+                  write.accept(visits.in(tx));
+                  for (KvListing<?> all : List.of(merged, merged.reverse())) {
+                    assertThat(all.stream().limit(90).toList()).hasSize(90).doesNotHaveDuplicates();
+                    assertThat(all.page(null, 89).items()).hasSize(89);
+                    assertThatThrownBy(() -> all.stream().limit(91).toList())
+                        .hasMessageContaining("in(tx)");
+                  }
+                  return null;
+                });
+          }
+        });
+  }
+
+  @Test
+  void aMergeHasReadTheKeysBeforeAnOwnWriteThatItDoesNotReach() {
+    stores.forEach(
+        kv -> {
+          Table<String, Booking> visits = visits(kv, "overtaken");
+          var merged = visits.entriesBy("by-room").underAny(List.of("a", "c"));
+          AtomicBoolean isFirst = new AtomicBoolean(true);
+          Booking earliest = new Booking("g000", "c", 1);
+          Booking found =
+              kv.transact(
+                  tx -> {
+                    visits.in(tx).put(new Booking("g999", "c", 1));
+                    Booking first = merged.stream().findFirst().orElseThrow().getValue();
+                    if (isFirst.getAndSet(false)) {
+                      inThread(() -> visits.put(earliest)).join();
+                    }
+                    return first;
+                  });
+          assertThat(found).isEqualTo(earliest);
+        });
+  }
+
+  /* The guests g010 to g190, in the rooms a and b by turns. */
+  private static Table<String, Booking> visits(ReplicatedKv kv, String name) {
+    Table<String, Booking> visits =
+        Table.builder(name, Booking.class, "guest", String.class).index("by-room", "room").open(kv);
+    visits.insertAll(
+        IntStream.rangeClosed(10, 190)
+            .mapToObj(i -> new Booking((i < 100 ? "g0" : "g") + i, i % 2 == 0 ? "a" : "b", 1))
+            .toList());
+    return visits;
+  }
+
   record Booking(String guest, String room, int nights) {}
 
   @Test

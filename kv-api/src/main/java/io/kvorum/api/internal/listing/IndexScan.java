@@ -57,7 +57,7 @@ final class IndexScan implements MatchCursor {
       try {
         fetch(rest);
       } catch (MissedWriteException ahead) {
-        if (!isStream || batch == 1 || scan.keys().isMerged()) {
+        if (!isStream || batch == 1) {
           throw ahead;
         }
         batch = 1; // the caller may stop before that write
@@ -69,7 +69,7 @@ final class IndexScan implements MatchCursor {
   private void fetch(KeySelection from) {
     findKeys(from);
     List<byte[]> keys = new ArrayList<>();
-    unresolved.forEach(match -> keys.add(from.rowKeyOf(match.entry())));
+    unresolved.stream().limit(batch).forEach(match -> keys.add(from.rowKeyOf(match.entry())));
     // A narrow snapshot serves only the first batch.
     ListingReads.Narrow narrow = scan.narrow() == null ? null : scan.narrow().snapshot();
     if (narrow != null && !narrow.covers(keys.stream().map(KeyRange::only).toList())) {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.internal.call.MissedWriteException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -99,6 +100,8 @@ public record KeyMerge(
         taken = branches.poll();
         if (taken == null) {
           return null;
+        } else if (taken.missed != null) {
+          throw taken.missed;
         }
         Placed next = taken.ahead.remove();
         if (next.position().follows(last, reverse)) {
@@ -113,6 +116,7 @@ public record KeyMerge(
       private final Queue<Placed> ahead = new ArrayDeque<>(1);
       private @Nullable KeyRange rest;
       private int batch = 1;
+      private @Nullable MissedWriteException missed; // the entry ahead stands for this write
 
       Branch(KeyRange range, int prefixLength) {
         this.prefixLength = prefixLength;
@@ -128,7 +132,7 @@ public record KeyMerge(
       void queue() {
         KeyRange range = rest;
         if (ahead.isEmpty() && range != null && !range.isEmpty()) {
-          List<KeyValue> found = source.scan(range, reverse, batch, isIndex);
+          List<KeyValue> found = scan(range);
           found.forEach(entry -> ahead.add(place(entry, prefixLength)));
           rest = null;
           if (found.size() == batch) {
@@ -140,6 +144,21 @@ public record KeyMerge(
         }
         if (!ahead.isEmpty()) {
           branches.add(this);
+        }
+      }
+
+      /* A body's own write is refused only at its place in the merge, before its ties. */
+      private List<KeyValue> scan(KeyRange range) {
+        try {
+          return source.scan(range, reverse, batch, isIndex);
+        } catch (MissedWriteException own) {
+          batch = 1;
+          List<KeyValue> before =
+              source.scan(Ranges.after(range, own.key, !reverse), reverse, batch, isIndex);
+          missed = before.isEmpty() ? own : null;
+          return before.isEmpty()
+              ? List.of(new KeyValue(Ranges.behind(own.key, !reverse), new byte[0]))
+              : before;
         }
       }
     }
