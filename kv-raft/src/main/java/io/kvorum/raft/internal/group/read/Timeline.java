@@ -39,9 +39,6 @@ public final class Timeline {
   private final Path file;
   private final long startedTs;
 
-  /** The start of the last leap that an earlier run has judged. A replay must not widen it. */
-  private final long judgedTs;
-
   // The end of each span by its start.
   private final NavigableMap<Long, Long> skipped = new ConcurrentSkipListMap<>();
   private final NavigableMap<Long, Long> leased = new ConcurrentSkipListMap<>();
@@ -64,7 +61,6 @@ public final class Timeline {
         endsOf(KINDS.get(kind)).merge(from, to, Math::max);
       }
     }
-    this.judgedTs = skipped.isEmpty() ? -1 : skipped.lastKey();
   }
 
   private NavigableMap<Long, Long> endsOf(Span.Kind kind) {
@@ -85,11 +81,7 @@ public final class Timeline {
   /** Durable on return. To be called before the store gets the entries of these spans. */
   public void add(List<Span> spans, long watermark) throws IOException {
     List<Span> added =
-        spans.stream()
-            .filter(span -> !isReplayed(span))
-            .map(this::untilStart)
-            .filter(span -> span.from() <= span.to())
-            .toList();
+        spans.stream().map(this::untilStart).filter(span -> span.from() <= span.to()).toList();
     if (added.isEmpty()) {
       return;
     }
@@ -105,17 +97,13 @@ public final class Timeline {
     }
   }
 
-  private boolean isReplayed(Span span) {
-    return span.kind() == Span.Kind.SKIPPED && span.from() <= judgedTs && span.to() < startedTs;
-  }
-
   /*
    * Disks go back only while their replicas are stopped. A later timestamp that the log leaps over
-   * may be one of another group. Such a leap is kept as an empty span.
+   * may be one of another group.
    */
   private Span untilStart(Span span) {
     return span.kind() == Span.Kind.SKIPPED
-        ? new Span(span.kind(), span.from(), Math.max(span.from(), Math.min(span.to(), startedTs)))
+        ? new Span(span.kind(), span.from(), Math.min(span.to(), startedTs))
         : span;
   }
 

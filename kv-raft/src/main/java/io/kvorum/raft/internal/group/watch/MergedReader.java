@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.watch;
 import io.kvorum.api.Change;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadTimestampCompactedException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +21,7 @@ final class MergedReader implements CommitReader {
   /** A group's own reader, and its next event. */
   private static final class Source {
     final WatchedGroups.Share share;
-    final CommitReader reader;
+    CommitReader reader;
     @Nullable CommitEvent next;
 
     Source(WatchedGroups.Share share, CommitReader reader) {
@@ -78,7 +79,7 @@ final class MergedReader implements CommitReader {
     }
     for (Source source : sources) {
       if (source.next == null) {
-        source.next = source.reader.next(wanted);
+        source.next = nextOf(source, wanted);
       }
     }
     // The position is always a timestamp that one of the logs has reached: callers read at it.
@@ -106,6 +107,21 @@ final class MergedReader implements CommitReader {
     }
     position = Math.max(position, known);
     return changes.isEmpty() ? null : new CommitEvent(known, changes);
+  }
+
+  /* A group also refuses a start that it has leapt over while only other groups committed. */
+  private @Nullable CommitEvent nextOf(Source source, long wanted) {
+    try {
+      return source.reader.next(wanted);
+    } catch (ReadTimestampCompactedException refusal) {
+      long afterTs = source.reader.position();
+      source.reader = source.share.commits().open(range, afterTs, 0, source.share.reached());
+      CommitEvent event = source.reader.next(wanted); // throws if the start was not the reason
+      if (!groups.anyHasHad(startTs)) {
+        throw refusal;
+      }
+      return event;
+    }
   }
 
   /** Completes once there may be more to hand out. */

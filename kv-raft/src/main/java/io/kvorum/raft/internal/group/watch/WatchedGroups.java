@@ -33,6 +33,11 @@ public interface WatchedGroups {
    */
   List<Share> after(long ts);
 
+  /** Whether a group of a sharded store has reached a timestamp, and accepts it as a start. */
+  default boolean anyHasHad(long ts) {
+    return false;
+  }
+
   /** Whether the groups that were named last have had all commits of the range until now. */
   boolean areComplete();
 

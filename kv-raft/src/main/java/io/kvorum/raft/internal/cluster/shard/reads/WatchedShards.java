@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.cluster.shard.reads;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreReader;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
@@ -108,6 +110,27 @@ public final class WatchedShards implements WatchedGroups {
 
   private static List<Long> stampsOf(List<Shard> groups) {
     return groups.stream().map(shard -> shard.held().stamp()).toList();
+  }
+
+  @Override
+  public boolean anyHasHad(long ts) {
+    UnavailableException silence = null;
+    for (Shard shard : shards.all()) {
+      try {
+        if (shard.access().timestamps().awaitNewest(shards.scheduler().deadline(TIMEOUT)) >= ts) {
+          Object unused = shard.access().commits().open(range, ts, ts, shard::lastCommitTs).next(1);
+          return true;
+        }
+      } catch (ReadTimestampCompactedException refusesToo) {
+        // another group may have had it
+      } catch (UnavailableException e) {
+        silence = e;
+      }
+    }
+    if (silence != null) {
+      throw silence;
+    }
+    return false;
   }
 
   @Override
