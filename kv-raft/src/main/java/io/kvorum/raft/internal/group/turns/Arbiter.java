@@ -44,7 +44,7 @@ public final class Arbiter {
   private final Scheduler scheduler;
   private final LongFunction<Runnable> waiting;
   private final BiFunction<ByteString, Deadline, CompletableFuture<?>> urgently;
-  private final long process;
+  private final long number;
   private final Tail tail;
   private final HotKeys hotKeys;
   private final Claims claims;
@@ -65,17 +65,17 @@ public final class Arbiter {
     this.urgently = urgently;
     this.route = route;
     this.scheduler = scheduler;
-    this.process = scheduler.random().nextLong() | 1;
+    this.number = scheduler.random().nextLong(1, Long.MAX_VALUE);
     this.tail = new Tail(scheduler);
     this.hotKeys = new HotKeys(scheduler);
     this.claims = new Claims(hotKeys, scheduler);
-    this.turns = new Turns(process, this::leader, scheduler);
+    this.turns = new Turns(this::process, this::leader, scheduler);
     this.holds = new WriteHolds(scheduler);
   }
 
-  /** Names this process in its claims and first sends. */
+  /** Names this process in its claims and first sends; negative if it has no replica. */
   public long process() {
-    return process;
+    return tail.hasReplica() ? number : -number;
   }
 
   public Tail tail() {
@@ -137,15 +137,22 @@ public final class Arbiter {
         leader.equals(route.self()) ? answer(request, Owner.PROCESS) : route.ask(leader, request);
   }
 
-  /** Has the leader count a conflict that has not reached the log. */
-  public void refused(Outcome outcome) {
-    if (outcome instanceof Outcome.Conflict conflict) {
+  /**
+   * Has the leader count a conflict that has not reached the log.
+   *
+   * @return completes when the sender can see the rival's write. Its next run would lose before
+   */
+  public CompletableFuture<?> refused(Tail.Refusal refusal, long sender) {
+    if (refusal.outcome() instanceof Outcome.Conflict conflict) {
       ByteString key = ByteString.copyFrom(conflict.key());
       if (route.isElected() || !turns.isClaimed(key)) { // the leader counts the time of claims
         CompletableFuture<?> unused =
             leader().apply(new PeerRequest.Turn(PeerRequest.Turn.Step.END, Claims.NO_CLAIM, key));
       }
     }
+    return sender == process()
+        ? CompletableFuture.completedFuture(true)
+        : refusal.visibleAt(sender > 0);
   }
 
   public void stop() {

@@ -49,6 +49,7 @@ public final class PendingRequest {
   final boolean isConditional;
 
   final NavigableMap<byte[], Change> changes = new TreeMap<>(Arrays::compareUnsigned);
+  final CompletableFuture<Boolean> proposed = new CompletableFuture<>();
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   /** A Bloom filter of the changed keys. */
@@ -123,17 +124,22 @@ public final class PendingRequest {
   }
 
   /** The snapshot that it has read; {@link TransactionRequest#BLIND} if it has read none. */
-  public long startTs() {
+  long startTs() {
     return transaction.startTs();
   }
 
   /** One of the keys that it changes; there must be one. */
-  public byte[] firstKey() {
+  byte[] firstKey() {
     return changes.firstKey();
   }
 
+  /** The leader has put it into an entry, which is on its way to the followers. */
+  public void proposed() {
+    proposed.complete(true);
+  }
+
   /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */
-  public CompletableFuture<Boolean> ended() {
+  CompletableFuture<Boolean> ended() {
     return ended.copy();
   }
 }

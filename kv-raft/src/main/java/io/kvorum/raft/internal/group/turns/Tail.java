@@ -19,6 +19,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -93,7 +94,7 @@ public final class Tail {
     hasReplica = true;
   }
 
-  public boolean hasReplica() {
+  boolean hasReplica() {
     return hasReplica;
   }
 
@@ -174,7 +175,7 @@ public final class Tail {
   }
 
   /** The last request that is under way, and changes a key that passes the test. */
-  public synchronized @Nullable PendingRequest lastWriter(Predicate<byte[]> isWanted) {
+  synchronized @Nullable PendingRequest lastWriter(Predicate<byte[]> isWanted) {
     for (int i = predicted().size() - 1; i >= 0; i--) {
       if (isLive(open.get(i)) && open.get(i).changes.keySet().stream().anyMatch(isWanted)) {
         return open.get(i);
@@ -235,7 +236,16 @@ public final class Tail {
    *
    * @param rival the request that would defeat it; null if there is none
    */
-  public record Refusal(Outcome outcome, @Nullable PendingRequest rival) {}
+  public record Refusal(Outcome outcome, @Nullable PendingRequest rival) {
+
+    /** Completes at the leader when another process can see the rival's write. */
+    CompletableFuture<?> visibleAt(boolean isReplica) {
+      if (rival == null) {
+        return CompletableFuture.completedFuture(true);
+      }
+      return isReplica ? CompletableFuture.anyOf(rival.proposed, rival.ended) : rival.ended();
+    }
+  }
 
   /** The requests of a command; none if the command is too long, or malformed. */
   static List<Request> decode(ByteString command) {

@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -62,7 +63,7 @@ public final class Turns {
   private static final Comparator<Turn> ORDER =
       Comparator.<Turn>comparingLong(turn -> turn.rank).thenComparingLong(turn -> turn.number);
 
-  private final long process;
+  private final LongSupplier process;
   private final Supplier<Function<PeerRequest.Turn, CompletableFuture<?>>> leader;
   private final Scheduler scheduler;
 
@@ -81,7 +82,7 @@ public final class Turns {
    * @param leader sends requests to the replica that leads now
    */
   Turns(
-      long process,
+      LongSupplier process,
       Supplier<Function<PeerRequest.Turn, CompletableFuture<?>>> leader,
       Scheduler scheduler) {
     this.process = process;
@@ -326,7 +327,7 @@ public final class Turns {
             granter = leader.get();
             CompletableFuture<?> unused =
                 granter
-                    .apply(new PeerRequest.Turn(Step.TAKE, number, keys, process, age))
+                    .apply(new PeerRequest.Turn(Step.TAKE, number, keys, process.getAsLong(), age))
                     .whenComplete((answer, error) -> change(this::granted));
           });
     }

@@ -101,14 +101,16 @@ final class Attempt implements ProposalBatcher.Proposal {
     return refusal == null ? null : () -> refuse(refusal);
   }
 
-  /* The next run of another process would lose again until it can see the rival's write. */
   private void refuse(Tail.Refusal refusal) {
-    owner.arbiter().refused(refusal.outcome());
     Reply reply = new Reply(LogPosition.NONE, false, List.of(refusal.outcome()));
-    if (refusal.rival() == null || sender == owner.arbiter().process()) {
-      applied(reply);
-    } else {
-      CompletableFuture<Void> unused = refusal.rival().ended().thenRun(() -> applied(reply));
+    CompletableFuture<Void> unused =
+        owner.arbiter().refused(refusal, sender).thenRun(() -> applied(reply));
+  }
+
+  @Override
+  public void proposed() {
+    if (request != null) {
+      request.proposed();
     }
   }
 

@@ -137,6 +137,9 @@ final class ProposalBatcher {
      */
     boolean take();
 
+    /** The entry with the command has been handed to the Raft server. */
+    default void proposed() {}
+
     /**
      * The command is applied.
      *
@@ -362,6 +365,7 @@ final class ProposalBatcher {
                   }
                   return null;
                 }));
+    batch.forEach(Proposal::proposed);
   }
 
   private synchronized void succeeded(long began, @Nullable EntryTimes times) {

@@ -85,6 +85,22 @@ final class TailTest {
   }
 
   @Test
+  void aFollowerSeesARivalOnceItIsProposedAndAClientOnceItIsApplied() {
+    Request first = put(A, 1);
+    PendingRequest rival = parse(first);
+    assertThat(tail.enter(rival, true)).isNull();
+    Tail.Refusal refusal = Objects.requireNonNull(tail.enter(parse(put(A, 2)), true));
+    assertThat(refusal.visibleAt(true)).isNotDone();
+
+    rival.proposed();
+    assertThat(refusal.visibleAt(true)).isDone();
+    assertThat(refusal.visibleAt(false)).isNotDone();
+
+    carryOut(2, first, new Outcome.Committed(11));
+    assertThat(refusal.visibleAt(false)).isDone();
+  }
+
+  @Test
   void readsAndScansMeetPlainWritesButAdditionsMeetNothing() {
     assertThat(admits(once(new Request.Write(List.of(), List.of(Update.add(A, 1)))))).isTrue();
     List<Mutation> other = List.of(write(B, 1));

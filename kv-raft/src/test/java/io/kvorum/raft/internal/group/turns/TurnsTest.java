@@ -37,7 +37,7 @@ final class TurnsTest {
   private final Turns two = process(2);
 
   private Turns process(long id) {
-    return new Turns(id, () -> this::ask, scheduler);
+    return new Turns(() -> id, () -> this::ask, scheduler);
   }
 
   private CompletableFuture<?> ask(PeerRequest.Turn request) {
@@ -140,7 +140,7 @@ final class TurnsTest {
 
   @Test
   void aProcessGoesOnIfTheLeaderDoesNotAnswer() {
-    Turns cutOff = new Turns(3, () -> request -> new CompletableFuture<>(), scheduler);
+    Turns cutOff = new Turns(() -> 3, () -> request -> new CompletableFuture<>(), scheduler);
     Turn turn = join(cutOff, "a", STARVING);
     assertThat(turn.reached()).isNotDone();
     clock.advance(Duration.ofNanos(Claims.TIMEOUT_NANOS));
