@@ -10,6 +10,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.TransactionMap;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
@@ -136,10 +137,7 @@ final class ContentionTest {
                     kv.transact(
                         tx -> {
                           runs.incrementAndGet();
-                          long left = accounts.in(tx).merge(from, -1L, Long::sum);
-                          accounts.in(tx).merge(to, 1L, Long::sum);
-                          LockSupport.parkNanos(millis * 1_000_000L);
-                          return left;
+                          return transfer(accounts.in(tx), from, to, millis);
                         });
               }
             })
@@ -148,6 +146,60 @@ final class ContentionTest {
     KvMap<Long, Long> accounts = accounts(stores.get(0), bank);
     assertThat(LongStream.range(0, count).map(id -> accounts.getOrDefault(id, 0L)).sum()).isZero();
     return each;
+  }
+
+  /* Plain writes make all calls reserve. Reservations must not keep causing each other. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void transfersRecoverFromABurstOfPlainWrites(int millis) {
+    List<ReplicatedKv> stores = nodes();
+    AtomicInteger runs = new AtomicInteger();
+    AtomicInteger commits = new AtomicInteger();
+    CompletableFuture<Void> load =
+        untilOver(
+            60,
+            caller -> {
+              ReplicatedKv kv = stores.get(caller % stores.size());
+              long from = runs.get() % 6;
+              long to = (from + 1 + caller % 5) % 6;
+              long unused =
+                  kv.transact(
+                      tx -> {
+                        runs.incrementAndGet();
+                        return transfer(accounts(kv, "bank").in(tx), from, to, millis);
+                      });
+              commits.incrementAndGet();
+            });
+    callers(
+            12,
+            caller -> {
+              for (long put = 0; put < 100; put++) {
+                accounts(stores.get(caller % 3), "bank").put(caller / 2L, put);
+              }
+            })
+        .join();
+    awaitMore(commits, 300);
+
+    int runsBefore = runs.get();
+    int made = awaitMore(commits, 300);
+
+    assertThat((runs.get() - runsBefore) / (double) made).isLessThanOrEqualTo(2.5);
+    over.set(true);
+    load.join();
+  }
+
+  private static int awaitMore(AtomicInteger count, int least) {
+    int before = count.get();
+    await().atMost(PATIENCE).until(() -> count.get() >= before + least);
+    return count.get() - before;
+  }
+
+  private static long transfer(
+      TransactionMap<Long, Long> accounts, long from, long to, int millis) {
+    long left = accounts.merge(from, -1L, Long::sum);
+    accounts.merge(to, 1L, Long::sum);
+    LockSupport.parkNanos(millis * 1_000_000L);
+    return left;
   }
 
   /* The hottest part of TPC-C: each call reads one of 4 warehouses, and every other one writes it. */

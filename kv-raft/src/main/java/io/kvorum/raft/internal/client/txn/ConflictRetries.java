@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConflictRetries {
 
-  private static final Backoff BACKOFF = Backoff.ofMillis(1, 64);
-
   private final Deadline deadline;
   private final Counts counts;
   private final Scheduler scheduler;
@@ -39,14 +37,14 @@ final class ConflictRetries {
    * @param why the run was not committed
    * @throws RuntimeException the transaction's final exception, if it is not run again
    */
-  long pauseAfter(RuntimeException why) {
+  long pauseAfter(RuntimeException why, Backoff backoff) {
     KvException met = conflict(why);
     if (met == null) {
       throw atDeadline(why);
     }
     conflict = met;
     counts.conflict();
-    long nanos = scheduler.backoffNanos(BACKOFF, retries++);
+    long nanos = scheduler.backoffNanos(backoff, retries++);
     if (deadline.remainingNanos() <= nanos) {
       throw met;
     }

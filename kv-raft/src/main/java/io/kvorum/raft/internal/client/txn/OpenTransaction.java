@@ -379,8 +379,8 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
     return isUnfit && hasAssumed() ? assumed.firstKey() : null;
   }
 
-  /** Whether the run counts only if it commits. */
-  boolean hasAssumed() {
+  @Override
+  public boolean hasAssumed() {
     return !assumed.isEmpty();
   }
 

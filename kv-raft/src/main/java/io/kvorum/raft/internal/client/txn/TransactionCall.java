@@ -282,7 +282,7 @@ public final class TransactionCall<S, V extends TransactionAttempt, T extends @N
       commit = null;
       return after(failed(run.start(), run.transaction(), why));
     }
-    long pause = retries.pauseAfter(why); // throws when this was the last run
+    long pause = retries.pauseAfter(why, turns.backoff()); // throws after the last run
     commit = null;
     if (why instanceof ConflictException conflict) {
       Map<Arbiter, OpenTransaction> parts = backend.parts(run.transaction());

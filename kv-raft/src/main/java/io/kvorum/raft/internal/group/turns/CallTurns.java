@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.turns;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -29,6 +30,11 @@ public final class CallTurns<S> {
   /** The longest wait for pending writes. They may be stuck in a group without a leader. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  private static final Backoff BACKOFF = Backoff.ofMillis(1, 64);
+
+  /** Others wait for a call that has reserved its keys. */
+  private static final Backoff RESERVED = Backoff.ofMillis(1, 4);
+
   private final RunStarts<S> starts;
   private final CallPriority priority;
   private final Deadline deadline;
@@ -49,6 +55,11 @@ public final class CallTurns<S> {
   /** Whether the next run is to see pending writes. Those that a reservation delays come later. */
   public boolean seesTail() {
     return seesTail && !priority.reserves();
+  }
+
+  /** For the pause after a run that no turn follows at once. */
+  public Backoff backoff() {
+    return priority.reserves() ? RESERVED : BACKOFF;
   }
 
   /** A key that the run must leave to the turn of another call; null if it may be submitted. */
@@ -104,8 +115,15 @@ public final class CallTurns<S> {
       Supplier<CompletableFuture<?>> pause) {
     boolean isLocked = holder != null && !holder.equals(Arbiter.CLAIM);
     if (holder == null || !isLocked || !Priority.isReservation(holder)) {
+      // One reservation breaks a whole chain of assumed writes. If all these calls reserved in
+      // turn, they would never stop.
+      boolean blamesTail =
+          holder == null
+              && standing.isStarving()
+              && run.values().stream().anyMatch(RunKeys::hasAssumed);
+      seesTail &= !blamesTail;
       standing = standing.afterLoss(bodyNanos, Arbiter.CLAIM.equals(holder), run.size() > 1);
-      if (standing.isSlow() || (standing.isStarving() && holder == null)) {
+      if (standing.isSlow() || (standing.isStarving() && holder == null && !blamesTail)) {
         priority.change(before -> before.afterLoss(standing.isSlow()));
       }
     }

@@ -13,4 +13,7 @@ public interface RunKeys {
 
   /** The ranges that the body has scanned, before limits cut them. */
   List<KeyRange> scans();
+
+  /** Whether it depends on pending writes, so that it counts only if it commits. */
+  boolean hasAssumed();
 }

@@ -11,6 +11,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.LockRetries;
 import io.kvorum.raft.internal.group.health.Counts;
@@ -99,7 +100,8 @@ class RetriesTest {
     assertThatThrownBy(
             () -> {
               while (attempts.incrementAndGet() < 1_000) {
-                clock.advance(Duration.ofNanos(retries.pauseAfter(conflict)));
+                clock.advance(
+                    Duration.ofNanos(retries.pauseAfter(conflict, Backoff.ofMillis(1, 64))));
               }
             })
         .isSameAs(conflict);
