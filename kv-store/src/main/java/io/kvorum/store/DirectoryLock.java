@@ -116,8 +116,8 @@ public final class DirectoryLock implements AutoCloseable {
   private static StoreLockedException locked(Path directory) {
     return new StoreLockedException(
         directory
-            + " is open already, in this process or another one; close it there, or use another"
-            + " directory",
+            + " is open already, in this process or another one; close that store or stop that"
+            + " node, even if it only waits for its cluster, or use another directory",
         null);
   }
 

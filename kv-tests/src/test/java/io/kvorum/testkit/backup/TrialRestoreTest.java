@@ -77,6 +77,25 @@ final class TrialRestoreTest {
   }
 
   @Test
+  void theDiagnosisOfARefusedKeeperNamesTheCommand() throws IOException {
+    try (KvNode production = start(in("production"))) {
+      write(production, "both");
+      in("trial").restore(backups());
+      write(production, "gone on");
+    }
+    try (KvNode trial = start(in("trial"));
+        ClusterBackup keeper = trial.keepClusterBackups(backups(), Folders.SELDOM)) {
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(trial.cluster().diagnose().problems())
+                      .anyMatch(problem -> problem.contains("kv backups assign " + backups()))
+                      .noneMatch(problem -> problem.contains("access rights")));
+    }
+  }
+
+  @Test
   void aFolderChangesHandsOnlyWhenToldAndEveryCommitRestores() throws IOException {
     try (KvNode production = start(in("production"))) {
       write(production, "both");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.net.tls.NewConnection;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.node.resources.PeerContacts;
 import java.util.OptionalLong;
@@ -20,6 +21,7 @@ record CallTap(PeerContacts calls) implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    NewConnection.calls(call.getAttributes()); // also at the port of a node that waits
     PeerIdentity sender = PeerIdentity.of(call.getAttributes());
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override

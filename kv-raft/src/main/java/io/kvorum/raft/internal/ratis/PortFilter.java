@@ -167,7 +167,6 @@ final class PortFilter implements ServerInterceptor {
 
     /* By its certificate a member or a client is known before it says anything. */
     void begin() {
-      NewConnection.calls(connection);
       if (sender.isProven() && (sender.may(Right.READ) || gates.isMember(sender))) {
         isKnown();
       }

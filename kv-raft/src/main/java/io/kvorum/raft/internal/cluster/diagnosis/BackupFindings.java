@@ -81,8 +81,7 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
               .getProblem();
       return Optional.of(
           Topic.BACKUPS.finding(
-              "Backups fail on %s: %s. %s. Check the folder or bucket, its space and its access"
-                  + " rights; the nodes retry by themselves.",
+              "Backups fail on %s: %s. %s. Remove the cause; the nodes retry by themselves.",
               String.join(", ", failing), reason, restorable()));
     }
     // Without a backup, each node counts from its start.

@@ -156,9 +156,11 @@ public final class FailureDetector {
       return absence.toString();
     }
     // The peers can be reached, so they will agree on a leader; and if not, there is more to it.
-    return nanos < 4 * timeoutNanos
-        ? said
-        : absence.orElse("no leader is elected, though a majority of the replicas can be reached");
+    String cause =
+        server.configuration().index() < 0
+            ? "this replica is empty, and waits until its group is founded or has a leader"
+            : "no leader is elected, though a majority of the replicas can be reached";
+    return nanos < 4 * timeoutNanos ? said : absence.orElse(cause);
   }
 
   private void call(String peer) {

@@ -168,7 +168,7 @@ public final class MemberDiscovery {
             + address
             + " does not belong to cluster "
             + settings.cluster()
-            + ": check the join and cluster settings");
+            + ": give all nodes the same cluster name, or correct that address");
   }
 
   /** Two running nodes have one id. */
