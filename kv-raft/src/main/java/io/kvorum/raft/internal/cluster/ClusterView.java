@@ -58,6 +58,7 @@ public final class ClusterView {
   private final NodeStatusProto own;
   private final SortedMap<String, String> members;
   private final PlacementCatalog catalog;
+  private final Map<String, Response<PeerAnswer.NodeStatus>> answers;
   private final SortedMap<String, NodeStatusProto> statuses = new TreeMap<>();
   private final Set<String> impersonated = new TreeSet<>(); // another node answers in their place
   private final SortedMap<String, List<Configuration>> configurations = new TreeMap<>();
@@ -77,6 +78,7 @@ public final class ClusterView {
     this.own = own;
     this.members = members;
     this.catalog = catalog;
+    this.answers = answers;
     statuses.put(own.getId(), own);
     boolean isAnyNew = own.getIsNew();
     for (Map.Entry<String, Response<PeerAnswer.NodeStatus>> answer : answers.entrySet()) {
@@ -152,6 +154,11 @@ public final class ClusterView {
   /** Whether a node runs. */
   public boolean hasAnswered(String node) {
     return statuses.containsKey(node);
+  }
+
+  /** Why the request to a node has failed; empty if it has not. */
+  public Optional<Throwable> failure(String node) {
+    return Optional.ofNullable(answers.get(node)).flatMap(Response::failure);
   }
 
   /** The nodes that have listed their groups. */

@@ -252,6 +252,11 @@ public final class Node<E extends NodeExtension> {
     }
 
     @Override
+    public Optional<String> obstacleToWrites() {
+      return seeds.flatMap(SeedDiscovery::obstacleToWrites);
+    }
+
+    @Override
     public void catalogChanged() {
       extension.catalogChanged();
     }
@@ -282,6 +287,11 @@ public final class Node<E extends NodeExtension> {
     @Override
     public Optional<String> unready() {
       return watchdog.unready();
+    }
+
+    @Override
+    public Optional<String> obstacleToWrites() {
+      return seeds.flatMap(SeedDiscovery::obstacleToWrites);
     }
 
     @Override

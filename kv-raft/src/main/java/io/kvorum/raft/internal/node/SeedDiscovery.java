@@ -41,7 +41,9 @@ import org.slf4j.LoggerFactory;
  *   <li>A seed of another history counts against the node, see {@link SeedHistories}.
  * </ul>
  *
- * <p>Thread-safe.
+ * <p>Seeds that object also hold writes back if they run a <em>rival</em>: a cluster of the same
+ * name with a leader and more voters. So a single stray node never stops a cluster. Equally many
+ * voters suffice against a new directory that has acknowledged nothing. Thread-safe.
  */
 final class SeedDiscovery implements AutoCloseable {
 
@@ -52,6 +54,7 @@ final class SeedDiscovery implements AutoCloseable {
   private static final long ANSWER_SECONDS = 2;
 
   private static final int QUIET_ROUNDS = 10;
+  private static final long FIRST_ROUND_SECONDS = 5; // a name server may take longer
 
   private final NodeContext context;
   private final Replica first;
@@ -59,9 +62,12 @@ final class SeedDiscovery implements AutoCloseable {
   private final Scheduler scheduler;
   private final SeedHistories histories = new SeedHistories();
   private final MemberLookup lookup;
+  private final PeerLinks strangers; // to any address; they name no history, so all nodes answer
   private final Worker rounds;
   private final CompletableFuture<@Nullable Void> firstRound = new CompletableFuture<>();
   private final Set<String> visited = ConcurrentHashMap.newKeySet(); // in the current round
+  private volatile int rivalVoters; // the most that were seen during the present objection
+  private volatile boolean isUnused; // the directory is new, and writes were held back so far
 
   // guarded by this
   private final Map<String, PeerLinks> links = new HashMap<>();
@@ -73,18 +79,39 @@ final class SeedDiscovery implements AutoCloseable {
     this.handle = first.handle();
     this.scheduler = context.scheduler();
     this.lookup = new MemberLookup(this::ask, scheduler, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS));
+    this.strangers = handle.links().beyond(context.settings().self().address());
+    this.isUnused = context.directory().identity().start().number() == 1;
     this.rounds = scheduler.worker("kvorum-" + context.id() + "-seeds", this::run);
   }
 
   /** Waits briefly for most of the seeds, so that a node of another history is never ready. */
   void start() {
     rounds.start();
+    scheduler.later(TimeUnit.SECONDS.toNanos(FIRST_ROUND_SECONDS), () -> firstRound.complete(null));
     boolean unused = Waiting.untilDone(firstRound, ANSWER_SECONDS, scheduler);
   }
 
   /** Why the seeds keep the node from being ready; empty if they do not. */
   Optional<String> unready() {
     return histories.objection();
+  }
+
+  /** Why the seeds keep the node from accepting writes; empty if they do not. */
+  Optional<String> obstacleToWrites() {
+    return !firstRound.isDone() && voters() == 1
+        ? Optional.of("this node is still checking its seeds for another cluster of its name")
+        : rivalry();
+  }
+
+  private Optional<String> rivalry() {
+    int rival = rivalVoters;
+    return rival > 0 && (isUnused ? rival >= voters() : rival > voters())
+        ? histories.objection().map(why -> "this node accepts no writes, because " + why)
+        : Optional.empty();
+  }
+
+  private int voters() {
+    return handle.server().voters().current().size();
   }
 
   private void run() {
@@ -122,9 +149,21 @@ final class SeedDiscovery implements AutoCloseable {
           visit.thenApply(ended -> histories.areMostOwn(seeds.size()) && firstRound.complete(null));
     }
     Blocking.join(CompletableFuture.allOf(visits)); // each is bounded
+    // A rival still counts while it elects a leader, or is cut off.
+    rivalVoters = histories.objection().isEmpty() ? 0 : Math.max(rivalVoters, askRivals());
+    isUnused = isUnused && rivalry().isPresent();
     if (before.isEmpty()) {
       histories.objection().ifPresent(why -> LOG.warn("{}: {}", context.id(), why));
     }
+  }
+
+  private int askRivals() {
+    MemberLookup ofAnyHistory = new MemberLookup(strangers, scheduler, lookup.timeoutMillis());
+    return Blocking.join(ofAnyHistory.findAll(handle.server().group(), histories.others())).stream()
+        .filter(reply -> reply.leader().isPresent())
+        .mapToInt(reply -> reply.addresses().size())
+        .max()
+        .orElse(0);
   }
 
   private CompletableFuture<?> visitSeed(String seed) {
@@ -228,6 +267,7 @@ final class SeedDiscovery implements AutoCloseable {
   @Override
   public void close() {
     rounds.stop();
+    strangers.close();
     List<PeerLinks> open;
     synchronized (this) {
       isClosed = true;

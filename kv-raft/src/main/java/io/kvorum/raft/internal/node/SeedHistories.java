@@ -57,10 +57,14 @@ final class SeedHistories {
     return 2 * Collections.frequency(answers.values(), Answer.OWN) > seeds;
   }
 
+  /** The seeds of another history. */
+  synchronized List<String> others() {
+    return answers.keySet().stream().filter(seed -> answers.get(seed) == Answer.OTHER).toList();
+  }
+
   /** Why the node is not ready; empty if the seeds do not object. */
   synchronized Optional<String> objection() {
-    List<String> others =
-        answers.keySet().stream().filter(seed -> answers.get(seed) == Answer.OTHER).toList();
+    List<String> others = others();
     if (others.isEmpty() || Collections.frequency(answers.values(), Answer.OWN) > others.size()) {
       return Optional.empty();
     }

@@ -6,6 +6,7 @@ import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.net.rpc.NeverSentException.OtherHistory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +28,10 @@ final class ViewFindings {
     view.nodes()
         .forEach(
             (node, address) -> {
-              if (!view.hasAnswered(node) && !view.catalog().content().containsDrained(node)) {
+              if (view.failure(node).orElse(null) instanceof OtherHistory other) {
+                found.add(Topic.SILENT_NODE.finding("%s.", String.valueOf(other.getMessage())));
+              } else if (!view.hasAnswered(node)
+                  && !view.catalog().content().containsDrained(node)) {
                 found.add(
                     Topic.SILENT_NODE.finding(
                         "%s does not answer at %s. Start it or check the network%s.",

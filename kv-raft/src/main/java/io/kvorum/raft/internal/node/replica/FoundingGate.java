@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Holds back the writes of a cluster that empty seeds have formed, until it has enough voters to
  * give a write its usual number of copies. The founder begins as the only voter. The gate stays
- * closed across restarts, and opens once for good, so a cluster may shrink later. Thread-safe.
+ * closed across restarts, and opens once for good, so a cluster may shrink later. It also holds
+ * writes back while the node {@linkplain ReplicaOwner#obstacleToWrites objects}. Thread-safe.
  */
 public final class FoundingGate implements AutoCloseable {
 
@@ -24,15 +25,17 @@ public final class FoundingGate implements AutoCloseable {
   private final ReplicaIdentity identity;
   private final ReplicaState state;
   private final RaftGroup server;
+  private final ReplicaOwner owner;
   private final int wanted;
   private final int planned;
   private final Worker worker;
   private volatile boolean isOpen;
 
-  FoundingGate(NodeContext context, ReplicaState state, RaftGroup server) {
+  FoundingGate(NodeContext context, ReplicaState state, RaftGroup server, ReplicaOwner owner) {
     this.identity = context.directory().identity();
     this.state = state;
     this.server = server;
+    this.owner = owner;
     this.wanted = context.settings().minVoters(identity.founders());
     this.planned = Math.min(context.settings().replicas(), identity.founders());
     this.isOpen = wanted == 1;
@@ -47,7 +50,7 @@ public final class FoundingGate implements AutoCloseable {
     }
   }
 
-  /** Why writes wait; empty if they do not. */
+  /** Why writes wait for voters; empty if they do not. */
   public Optional<String> obstacle() {
     return isOpen
         ? Optional.empty()
@@ -64,11 +67,12 @@ public final class FoundingGate implements AutoCloseable {
 
   /** Why a command must wait. Those that the cluster needs to get its voters pass. */
   Optional<String> obstacleTo(CommandPart part) {
+    Optional<String> obstacle = owner.obstacleToWrites().or(this::obstacle);
     try {
-      return isOpen
+      return obstacle.isEmpty()
               || Commands.decode(part.command()).requests().stream().allMatch(FoundingGate::passes)
           ? Optional.empty()
-          : obstacle();
+          : obstacle;
     } catch (KvException | IllegalArgumentException malformed) {
       return Optional.empty(); // it is refused when it is proposed
     }

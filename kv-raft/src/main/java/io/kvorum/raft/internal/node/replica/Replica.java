@@ -171,7 +171,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         opened.add(context.logs().add(server, state.machine().checkpointer()));
 
     Handshake handshake = newHandshake();
-    this.writeSide = new WriteSide(context, state, handle, opened);
+    this.writeSide = new WriteSide(context, state, handle, owner, opened);
     this.readSide =
         new ReadSide(
             context,

@@ -41,6 +41,11 @@ public interface ReplicaOwner {
     return Optional.empty();
   }
 
+  /** Why the node must accept no writes now; empty if it may. Called for each write. */
+  default Optional<String> obstacleToWrites() {
+    return Optional.empty();
+  }
+
   /** Whether the placement catalog vouches that the group has never had a leader. */
   default boolean isPlacedAsNew() {
     return false;

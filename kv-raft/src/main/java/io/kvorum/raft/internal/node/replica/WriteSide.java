@@ -39,7 +39,12 @@ final class WriteSide {
   private final PeerLinks links;
   private final Scheduler scheduler;
 
-  WriteSide(NodeContext context, ReplicaState state, GroupHandle handle, Closer opened) {
+  WriteSide(
+      NodeContext context,
+      ReplicaState state,
+      GroupHandle handle,
+      ReplicaOwner owner,
+      Closer opened) {
     NodeSettings settings = context.settings();
     this.server = handle.server();
     this.links = handle.links();
@@ -47,7 +52,7 @@ final class WriteSide {
     this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
     this.log =
         new OutageGate(state.store(), server::term, state.clock(), closed::propose, scheduler);
-    this.founding = opened.add(new FoundingGate(context, state, server));
+    this.founding = opened.add(new FoundingGate(context, state, server, owner));
     this.submitter =
         new Submitter(
             settings
