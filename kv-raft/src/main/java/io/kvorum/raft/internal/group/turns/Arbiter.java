@@ -98,7 +98,7 @@ public final class Arbiter {
    */
   public Turns.Turn join(
       List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
-    tail.keep();
+    tail.keep(standing.isStarving());
     Turns.Turn turn = turns.join(keys, standing, deadline, before);
     if (!turn.reached().isDone()) {
       try {
@@ -127,7 +127,7 @@ public final class Arbiter {
 
   /** Answers another node or a client, whose claims end with it. */
   public CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
-    tail.keep();
+    tail.keep(request.step() == PeerRequest.Turn.Step.TAKE);
     return claims.answer(request, asker);
   }
 

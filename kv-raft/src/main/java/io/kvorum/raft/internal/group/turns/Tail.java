@@ -22,7 +22,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -37,17 +36,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The writes of one group that a process knows to be on their way, in the probable order of the
- * log. It is kept only while transactions conflict. It only predicts; no result depends on it.
- * Thread-safe; never blocks.
+ * log. It is kept only while that pays, see {@link Upkeep}. It only predicts; no result depends on
+ * it. Thread-safe; never blocks.
  *
  * <p>Invariants: (1) a view holds all writes of a request or none; (2) it holds no request that is
  * predicted to fail; (3) at a replica it is empty while a write that it lacks may matter to it; (4)
  * the tail is bounded in requests and bytes.
  */
 public final class Tail {
-
-  /** How long the tail is kept after the last conflict, at least. */
-  private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   static final int MAX_REQUESTS = 1_024;
   static final int MAX_BYTES = 4 << 20;
@@ -71,7 +67,6 @@ public final class Tail {
   private volatile boolean isKept;
 
   private volatile boolean hasReplica;
-  private volatile boolean isNeeded;
   private volatile long missedIndex; // of the last appended entry that was not read
   private volatile long carriedIndex;
   private volatile long missedTs; // of the last commit that is not in the tail
@@ -81,7 +76,9 @@ public final class Tail {
   private final List<PendingRequest> open = new ArrayList<>();
   private List<PendingRequest> finished = new ArrayList<>(); // their waiters are not told yet
   private long bytes;
-
+  private Upkeep upkeep = Upkeep.NONE;
+  private int added; // since the last review
+  private int uses; // conflicts, and requests with assumed writes
   private long evictedTs;
   private boolean isReordered; // the predictions are out of date
 
@@ -98,27 +95,32 @@ public final class Tail {
     return hasReplica;
   }
 
-  /** Transactions conflict, so keep the tail for a while. */
-  void keep() {
-    isNeeded = true;
-    if (!isKept) {
-      synchronized (this) {
-        if (!isKept) {
-          isKept = true;
-          scheduler.later(KEPT_NANOS, this::dropIfIdle);
-        }
-      }
+  /**
+   * Transactions conflict, so keep the tail as long as it pays.
+   *
+   * @param isNeeded whether a call starves without it
+   */
+  synchronized void keep(boolean isNeeded) {
+    uses++;
+    upkeep = upkeep.afterConflict(isNeeded);
+    if (!isKept && upkeep.keeps()) {
+      isKept = true;
+      scheduler.later(Upkeep.PERIOD_NANOS, this::review);
     }
   }
 
-  private void dropIfIdle() {
-    if (isNeeded) {
-      isNeeded = false;
-      scheduler.later(KEPT_NANOS, this::dropIfIdle);
-    } else {
-      isKept = false;
-      clear();
+  private void review() {
+    synchronized (this) {
+      upkeep = upkeep.afterPeriod(added, uses);
+      added = 0;
+      uses = 0;
+      isKept = upkeep.keeps();
+      if (isKept) {
+        scheduler.later(Upkeep.PERIOD_NANOS, this::review);
+        return;
+      }
     }
+    clear();
   }
 
   boolean isKept() {
@@ -319,7 +321,7 @@ public final class Tail {
     }
     Refusal doom = doomOf(request, predicted().size());
     if (doom != null && mayRefuse) {
-      isNeeded = true;
+      uses++;
       return doom;
     }
     request.isDoomed = doom != null;
@@ -336,6 +338,8 @@ public final class Tail {
     if (!isKept || open.size() >= MAX_REQUESTS || bytes + request.bytes > MAX_BYTES) {
       return false;
     }
+    added++;
+    uses += request.transaction.assumed().isEmpty() ? 0 : 1;
     open.add(place, request);
     byId.put(request.id, request);
     bytes += request.bytes;
@@ -444,8 +448,11 @@ public final class Tail {
 
   /** The requests of an entry have their outcomes, which cannot be read yet. */
   public void carriedOut(long index, List<Request> requests, List<Outcome> outcomes) {
-    if (outcomes.stream().anyMatch(outcome -> outcome instanceof Outcome.Conflict)) {
-      keep();
+    for (int i = 0; i < outcomes.size(); i++) {
+      if (outcomes.get(i) instanceof Outcome.Conflict) {
+        PendingRequest lost = parse(requests.get(i));
+        keep(lost != null && lost.transaction.priority().reserves());
+      }
     }
     if (isKept) {
       resolve(index, requests, outcomes);
@@ -494,7 +501,6 @@ public final class Tail {
       isReordered |= defeatsOneFrom(1, known);
     }
     if (open.contains(known)) { // else this is a repetition
-      isNeeded |= !known.transaction.assumed().isEmpty();
       finish(known, ts);
       finished.add(known);
     }

@@ -7,7 +7,8 @@
  * writes, and {@code TailView} predicts conflicts with them. {@code Turns} orders the calls of a
  * process; at the leader, {@code Claims} orders the processes and {@code WriteHolds} delays plain
  * writes. Each call has its {@code CallTurns} and its {@code CallPriority}. What its losses entitle
- * it to is decided by the pure functions of {@code Standing} and {@code Reserving}.
+ * it to is decided by the pure functions of {@code Standing} and {@code Reserving}, and whether
+ * there is a tail by those of {@code Upkeep}.
  *
  * <p>Internal: may change in any release.
  */

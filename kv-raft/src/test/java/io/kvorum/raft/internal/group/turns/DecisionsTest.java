@@ -64,6 +64,28 @@ final class DecisionsTest {
   }
 
   @Test
+  void theTailIsKeptForTenPeriodsAfterItsLastUse() {
+    assertThat(periodsKept(Upkeep.NONE.afterConflict(false), 100, 0)).isEqualTo(10);
+    assertThat(periodsKept(Upkeep.NONE.afterConflict(false), 100, 1)).isEqualTo(100);
+    assertThat(periodsKept(Upkeep.NONE.afterConflict(false), 10_000, 1_000)).isEqualTo(100);
+  }
+
+  @Test
+  void rareConflictsAmongManyWritesKeepTheTailOnlyWhenACallStarves() {
+    Upkeep dropped = Upkeep.NONE.afterConflict(false).afterPeriod(10_000, 300);
+
+    assertThat(dropped.keeps()).isFalse();
+    assertThat(dropped.afterConflict(false).keeps()).isFalse();
+    assertThat(periodsKept(dropped.afterConflict(true), 10_000, 300)).isEqualTo(6);
+  }
+
+  private static long periodsKept(Upkeep first, int requests, int uses) {
+    return Stream.iterate(first, Upkeep::keeps, last -> last.afterPeriod(requests, uses))
+        .limit(100)
+        .count();
+  }
+
+  @Test
   void aCallReservesAfterThreeLossesOrOneSlowRun() {
     assertThat(stepsToChange(Reserving.NOT_YET, last -> last.afterLoss(false))).isEqualTo(3);
     assertThat(stepsToChange(Reserving.NOT_YET, last -> last.afterLoss(true))).isEqualTo(1);

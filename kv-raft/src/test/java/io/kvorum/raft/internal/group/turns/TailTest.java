@@ -205,7 +205,7 @@ final class TailTest {
   @Test
   void aClientSeesItsWritesOnlyOnTheirOwnSnapshot() {
     Tail client = new Tail(clock.scheduler());
-    client.keep();
+    client.keep(false);
     assertThat(client.enter(parse(put(A, 1)), true)).isNull();
 
     assertThat(client.viewAt(START).has(A)).isTrue();
