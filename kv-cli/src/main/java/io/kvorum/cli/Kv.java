@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
-import static java.util.Objects.requireNonNull;
-
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.SyncMode;
@@ -62,6 +60,7 @@ import picocli.CommandLine.TypeConversionException;
 /** The root of the {@code kv} command; the package documentation explains its exit codes. */
 @Command(
     name = "kv",
+    mixinStandardHelpOptions = true,
     resourceBundle = "io.kvorum.cli.build",
     version = "kv ${bundle:kvorum.version}",
     description = "An embedded, Raft-replicated, multi-version key-value library.",
@@ -124,7 +123,7 @@ public final class Kv implements Runnable {
   }
 
   static CommandLine commandLine() {
-    return withHelp(new CommandLine(new Kv()))
+    return new CommandLine(new Kv())
         .registerConverter(SyncMode.class, Kv::syncMode)
         .setExpandAtFiles(false) // keys and values may begin with @
         .setPosixClusteredShortOptionsAllowed(false) // or -Verbose would be -V and more
@@ -137,8 +136,7 @@ public final class Kv implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(
-        requireNonNull(spec).commandLine(), "no command was given; name a command");
+    throw new ParameterException(spec().commandLine(), "no command was given; name a command");
   }
 
   private static SyncMode syncMode(String text) {
@@ -149,10 +147,11 @@ public final class Kv implements Runnable {
                     "\"" + text + "\" is not a sync mode; use one of sync, nosync or nowal"));
   }
 
-  private static CommandLine withHelp(CommandLine command) {
-    command.getCommandSpec().mixinStandardHelpOptions(true);
-    command.getSubcommands().values().forEach(Kv::withHelp);
-    return command;
+  private CommandSpec spec() {
+    if (spec == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
+    return spec;
   }
 
   private static boolean selectsKeys(CommandSpec spec) {

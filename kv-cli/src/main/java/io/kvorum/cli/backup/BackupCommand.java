@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv backup}: copies the applied state of a running replica. */
 @Command(
     name = "backup",
+    mixinStandardHelpOptions = true,
     description = "Backs up the first group of a running cluster, another one, or all groups.",
     footer = {
       "",

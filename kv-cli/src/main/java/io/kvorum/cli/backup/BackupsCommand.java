@@ -19,13 +19,17 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code kv backups}: lists, prunes and assigns a folder of backups. */
-@Command(name = "backups", description = "Lists, prunes or assigns a folder of backups.")
+@Command(
+    name = "backups",
+    mixinStandardHelpOptions = true,
+    description = "Lists, prunes or assigns a folder of backups.")
 public final class BackupsCommand {
 
   @Spec private @Nullable CommandSpec spec;
 
   @Command(
       name = "list",
+      mixinStandardHelpOptions = true,
       description = "Prints the backups of a folder, the oldest first.",
       footer = {"", "kv check verifies them, and prints the spans of time that can be restored."})
   int list(
@@ -46,6 +50,7 @@ public final class BackupsCommand {
 
   @Command(
       name = "assign",
+      mixinStandardHelpOptions = true,
       description = "Gives a folder to a restored copy of its cluster, or back to the original.",
       footer = {"", "Stop the backups of the other cluster first. Nothing is deleted."})
   int assign(
@@ -72,6 +77,7 @@ public final class BackupsCommand {
 
   @Command(
       name = "prune",
+      mixinStandardHelpOptions = true,
       description = "Deletes old backups, and the kept commits that only they need.",
       footer = {
         "",

@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv restore}: makes a replica's data directory from a backup. */
 @Command(
     name = "restore",
+    mixinStandardHelpOptions = true,
     description = "Restores a backup into the data directory of a new cluster's first node.",
     footer = {
       "",

@@ -5,7 +5,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.folder.Cleanup;
 import io.kvorum.cli.folder.RunFolder;
-import io.kvorum.cli.text.Terminal;
 import io.kvorum.testkit.chaos.Chaos;
 import io.kvorum.testkit.chaos.ChaosOptions;
 import io.kvorum.testkit.chaos.ChaosReport;
@@ -26,6 +25,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv chaos}: options, progress, and clean-up. */
 @Command(
     name = "chaos",
+    mixinStandardHelpOptions = true,
     description = {
       "Injects faults into a test cluster on this machine, and checks its guarantees.",
       "Three to five replicas, each a process of its own, are killed, paused, cut off, slowed down,"
@@ -146,7 +146,7 @@ public final class ChaosCommand implements Callable<Integer> {
                 Set.copyOf(faults)),
             setup,
             folder);
-    report.lines().forEach(Terminal.of(spec)::print);
+    print(report);
     return report.problem().isEmpty() ? 0 : 1;
   }
 
@@ -179,5 +179,13 @@ public final class ChaosCommand implements Callable<Integer> {
       }
       cleanup.close();
     }
+  }
+
+  private void print(ChaosReport report) {
+    if (spec == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
+    report.lines().forEach(spec.commandLine().getOut()::println);
+    spec.commandLine().getOut().flush();
   }
 }

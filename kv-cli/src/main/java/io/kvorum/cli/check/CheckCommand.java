@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.check;
 
-import static java.util.Objects.requireNonNull;
-
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
@@ -33,6 +31,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv check}: one line for each part that was checked, and one for each problem. */
 @Command(
     name = "check",
+    mixinStandardHelpOptions = true,
     description = "Verifies a stopped node, a closed store, a backup or a backup folder.",
     footer = {
       "",
@@ -60,7 +59,10 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private int check(Path dir) {
-    CommandSpec command = requireNonNull(spec);
+    CommandSpec command = spec;
+    if (command == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
     PrintWriter out = command.commandLine().getOut();
     try {
       if (BackupFolder.holdsBackups(dir)) {

@@ -17,6 +17,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv console}: serves a web page about a running cluster. */
 @Command(
     name = "console",
+    mixinStandardHelpOptions = true,
     description = "Shows a cluster, its data and its jobs in a browser.",
     footer = {"", "It listens on 127.0.0.1 until Ctrl-C. The address contains a secret token."})
 public final class ConsoleCommand implements Callable<Integer> {

@@ -16,6 +16,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv delete}: deletes keys. */
 @Command(
     name = "delete",
+    mixinStandardHelpOptions = true,
     description = "Deletes keys in one commit, and ignores those that do not exist.")
 public final class DeleteCommand implements Callable<Integer> {
 

@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv get}: one value. */
 @Command(
     name = "get",
+    mixinStandardHelpOptions = true,
     description = "Prints the value of a key.",
     footer = {"", "Exit code: 0 printed, 1 there is no such key, 2 it cannot be read."})
 public final class GetCommand implements Callable<Integer> {

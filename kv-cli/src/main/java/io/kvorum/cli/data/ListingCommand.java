@@ -29,7 +29,10 @@ public abstract class ListingCommand implements Callable<Integer> {
     return list(own);
   }
 
-  @Command(name = "list", description = "Lists the ${PARENT-COMMAND-NAME}; the default command.")
+  @Command(
+      name = "list",
+      mixinStandardHelpOptions = true,
+      description = "Lists the ${PARENT-COMMAND-NAME}; the default command.")
   final int list(@Mixin Options options) {
     printList(options.keySpace, options.json, Terminal.of(spec));
     return 0;

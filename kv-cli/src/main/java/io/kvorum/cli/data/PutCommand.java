@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code kv put}: writes one entry. */
-@Command(name = "put", description = "Writes a key and its value.")
+@Command(name = "put", mixinStandardHelpOptions = true, description = "Writes a key and its value.")
 public final class PutCommand implements Callable<Integer> {
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();

@@ -19,6 +19,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv scan}: the first entries of a range. */
 @Command(
     name = "scan",
+    mixinStandardHelpOptions = true,
     description = "Prints entries in the order of their keys.",
     footer = {"", "kv export writes all of them to a file."})
 public final class ScanCommand implements Callable<Integer> {

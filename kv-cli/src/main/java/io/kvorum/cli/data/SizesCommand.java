@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv sizes}: keys and bytes by prefix. */
 @Command(
     name = "sizes",
+    mixinStandardHelpOptions = true,
     description = "Prints keys and bytes by prefix, the largest first, without a full scan.",
     footer = {
       "",

@@ -27,6 +27,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv status}: the state that a running replica reports. */
 @Command(
     name = "status",
+    mixinStandardHelpOptions = true,
     description = "Prints what is wrong with a cluster, then the status of a node and of all.",
     footer = {"", "Exit code: 0 it answers, 1 it does not, or it has stopped after a failure."})
 public final class StatusCommand implements Callable<Integer> {

@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv demo}: options, warnings, and clean-up. */
 @Command(
     name = "demo",
+    mixinStandardHelpOptions = true,
     description = {
       "Runs a demo cluster on this machine that survives the loss of its leader.",
       "It loads about 150,000 entries while a replica joins, the leader is killed, and the first"
@@ -123,7 +124,8 @@ public final class DemoCommand implements Callable<Integer> {
       return 0;
     }
     Found report = run(entries, folder, mode);
-    report.lines().forEach(Terminal.of(spec)::print);
+    report.lines().forEach(line -> spec().commandLine().getOut().println(line));
+    spec().commandLine().getOut().flush();
     if (!folder.temporary()) {
       System.err.println("data and logs are in " + folder.path());
     }
@@ -170,5 +172,12 @@ public final class DemoCommand implements Callable<Integer> {
     ShardedRun.Report report =
         new ShardedRun(replicas, groups, folder, progress).run(entries, startedAt);
     return new Found(report.lines(), report.lost() == 0);
+  }
+
+  private CommandSpec spec() {
+    if (spec == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
+    return spec;
   }
 }

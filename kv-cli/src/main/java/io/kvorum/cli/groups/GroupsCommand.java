@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv groups}: which group holds which keys, and moving them. */
 @Command(
     name = "groups",
+    mixinStandardHelpOptions = true,
     description = "Shards the store, and shows or changes which group holds which keys.",
     footer = {"", "Reads and writes go on while keys move."})
 public final class GroupsCommand {
@@ -33,6 +34,7 @@ public final class GroupsCommand {
   /** {@code kv groups list}: a line for each range, in the order of the keys. */
   @Command(
       name = "list",
+      mixinStandardHelpOptions = true,
       description = "Prints a line for each range: its first key, its group, and who leads it.")
   int list(@Mixin MemberOptions nodes, @Mixin Forms forms) {
     Terminal terminal = Terminal.of(spec);
@@ -61,6 +63,7 @@ public final class GroupsCommand {
   /** {@code kv groups spread}. */
   @Command(
       name = "spread",
+      mixinStandardHelpOptions = true,
       description = "Enables sharding, so that keys can move from the first group to others.",
       footer = {"", "This cannot be undone. From then on, back up with kv backup --sharded."})
   int spread(@Mixin MemberOptions nodes) {
@@ -68,7 +71,10 @@ public final class GroupsCommand {
   }
 
   /** {@code kv groups create}. */
-  @Command(name = "create", description = "Creates a group on nodes that the cluster chooses.")
+  @Command(
+      name = "create",
+      mixinStandardHelpOptions = true,
+      description = "Creates a group on nodes that the cluster chooses.")
   int create(
       @Parameters(paramLabel = "GROUP", description = "its name") String group,
       @Mixin MemberOptions nodes) {
@@ -78,6 +84,7 @@ public final class GroupsCommand {
   /** {@code kv groups retire}. */
   @Command(
       name = "retire",
+      mixinStandardHelpOptions = true,
       description = "Deletes a group that no longer holds keys, on all nodes.",
       footer = {"", "The group need not have a majority. Its name cannot be used again."})
   int retire(
@@ -89,6 +96,7 @@ public final class GroupsCommand {
   /** {@code kv groups restore}. */
   @Command(
       name = "restore",
+      mixinStandardHelpOptions = true,
       description = "Restores a group that has lost its majority onto the node given by --at.",
       footer = {
         "",
@@ -113,7 +121,10 @@ public final class GroupsCommand {
   }
 
   /** {@code kv groups join}. */
-  @Command(name = "join", description = "Adds the node given by --at to an existing group.")
+  @Command(
+      name = "join",
+      mixinStandardHelpOptions = true,
+      description = "Adds the node given by --at to an existing group.")
   int join(
       @Parameters(paramLabel = "GROUP", description = "its name") String group,
       @Mixin MemberOptions nodes) {
@@ -123,6 +134,7 @@ public final class GroupsCommand {
   /** {@code kv groups move}. */
   @Command(
       name = "move",
+      mixinStandardHelpOptions = true,
       description = "Moves a range of keys to a group, and waits until it is there.")
   int move(
       @Parameters(paramLabel = "GROUP", description = "the group that gets the keys") String group,
@@ -136,6 +148,7 @@ public final class GroupsCommand {
   /** {@code kv groups split}. */
   @Command(
       name = "split",
+      mixinStandardHelpOptions = true,
       description = "Splits the range that holds a key: a new one begins at the key.")
   int split(
       @Parameters(paramLabel = "KEY", description = "the first key of the new range") String key,
@@ -162,6 +175,7 @@ public final class GroupsCommand {
   /** {@code kv groups merge}. */
   @Command(
       name = "merge",
+      mixinStandardHelpOptions = true,
       description = "Joins two ranges: the one that begins at a key goes to the group before it.")
   int merge(
       @Parameters(paramLabel = "KEY", description = "the first key of a range, as list prints it")
@@ -179,7 +193,10 @@ public final class GroupsCommand {
   }
 
   /** {@code kv groups balance}. */
-  @Command(name = "balance", description = "Balances leaders across nodes, and keys across groups.")
+  @Command(
+      name = "balance",
+      mixinStandardHelpOptions = true,
+      description = "Balances leaders across nodes, and keys across groups.")
   int balance(@Mixin MemberOptions nodes) {
     return with(nodes, AdminClient::balance);
   }

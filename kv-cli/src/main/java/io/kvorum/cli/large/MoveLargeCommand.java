@@ -20,6 +20,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv move-large}. */
 @Command(
     name = "move-large",
+    mixinStandardHelpOptions = true,
     description = {
       "Migrates large values that release 0.1 wrote from the store to separate files.",
       "The values do not change, and can be read and written during the migration."

@@ -29,6 +29,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv locks}: lists holders and waiters, and forces a release. */
 @Command(
     name = "locks",
+    mixinStandardHelpOptions = true,
     description = "Lists the holders and waiters of locks, or forces a release.")
 public final class LocksCommand {
 
@@ -36,6 +37,7 @@ public final class LocksCommand {
 
   @Command(
       name = "list",
+      mixinStandardHelpOptions = true,
       description = "Prints each lock's holders, then its waiters in their order.",
       footer = {"", "A holder is named by its node, or by its candidate in an election."})
   void list(
@@ -64,6 +66,7 @@ public final class LocksCommand {
 
   @Command(
       name = "release",
+      mixinStandardHelpOptions = true,
       description = "Frees a lock by force. Guarded writes of its holder are refused from then on.",
       footer = {"", "Exit code: 0 done, 1 it was free or it failed, 2 the options cannot be used."})
   int release(

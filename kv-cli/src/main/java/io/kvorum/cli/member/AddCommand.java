@@ -9,6 +9,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv add}. */
 @Command(
     name = "add",
+    mixinStandardHelpOptions = true,
     description = "Adds a replica to a running group, and waits until it votes.",
     footer = {
       "",

@@ -11,6 +11,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv drain}. */
 @Command(
     name = "drain",
+    mixinStandardHelpOptions = true,
     description = "Moves all replicas off the given nodes, so that they can be removed.",
     footer = {
       "",

@@ -22,6 +22,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv init}: founds a cluster. */
 @Command(
     name = "init",
+    mixinStandardHelpOptions = true,
     description = "Founds a new, empty cluster.",
     customSynopsis = {
       "kv init --at HOST:PORT [OPTIONS]",

@@ -3,7 +3,6 @@ package io.kvorum.cli.member;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.cli.data.GroupOption;
-import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.tools.AdminClient;
 import java.io.PrintWriter;
 import java.util.List;
@@ -15,7 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code kv members}: a line for each member. */
-@Command(name = "members", description = "Lists the members of a running group and their health.")
+@Command(
+    name = "members",
+    mixinStandardHelpOptions = true,
+    description = "Lists the members of a running group and their health.")
 public final class MembersCommand implements Runnable {
 
   @Mixin private MemberOptions nodes = new MemberOptions();
@@ -26,9 +28,12 @@ public final class MembersCommand implements Runnable {
 
   @Override
   public void run() {
-
+    CommandSpec command = spec;
+    if (command == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
     try (AdminClient running = nodes.connect(group)) {
-      print(List.copyOf(running.members().values()), Terminal.of(spec).out());
+      print(List.copyOf(running.members().values()), command.commandLine().getOut());
     }
   }
 

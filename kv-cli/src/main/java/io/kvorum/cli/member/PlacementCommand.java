@@ -11,22 +11,30 @@ import picocli.CommandLine.Parameters;
 /** {@code kv placement}. */
 @Command(
     name = "placement",
+    mixinStandardHelpOptions = true,
     description = "Controls how a cluster places and repairs its replicas.",
     footer = {"", "The cluster stores each change. kv status shows the effect."})
 public final class PlacementCommand {
 
-  @Command(name = "pause", description = "Pauses repairs and moves, except for copies in progress.")
+  @Command(
+      name = "pause",
+      mixinStandardHelpOptions = true,
+      description = "Pauses repairs and moves, except for copies in progress.")
   void pause(@Mixin MemberOptions nodes) {
     with(nodes, admin -> admin.setPaused(true));
   }
 
-  @Command(name = "resume", description = "Resumes repairs and moves.")
+  @Command(
+      name = "resume",
+      mixinStandardHelpOptions = true,
+      description = "Resumes repairs and moves.")
   void resume(@Mixin MemberOptions nodes) {
     with(nodes, admin -> admin.setPaused(false));
   }
 
   @Command(
       name = "repair-delay",
+      mixinStandardHelpOptions = true,
       description = "Sets how long a node may be silent before its replicas are replaced.")
   void repairDelay(
       @Parameters(paramLabel = "SECONDS", description = "up to 365 days; 300 in a new cluster")
@@ -37,6 +45,7 @@ public final class PlacementCommand {
 
   @Command(
       name = "zone",
+      mixinStandardHelpOptions = true,
       description = "Names the zone of a node. The voters of each group are spread over the zones.")
   void zone(
       @Parameters(paramLabel = "ID", description = "the node") String id,

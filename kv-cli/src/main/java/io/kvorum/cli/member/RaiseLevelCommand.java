@@ -9,6 +9,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv raise-level}. */
 @Command(
     name = "raise-level",
+    mixinStandardHelpOptions = true,
     description = "Raises the feature level of the cluster, overriding any hold.",
     footer = {
       "",

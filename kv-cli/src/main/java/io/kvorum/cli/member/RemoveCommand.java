@@ -10,6 +10,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv remove}. */
 @Command(
     name = "remove",
+    mixinStandardHelpOptions = true,
     description = "Removes a running or stopped replica from its group.",
     footer = {"", "It stops, and cannot start again on its directory."})
 public final class RemoveCommand implements Runnable {

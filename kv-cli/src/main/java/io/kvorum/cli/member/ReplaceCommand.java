@@ -9,6 +9,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv replace}. */
 @Command(
     name = "replace",
+    mixinStandardHelpOptions = true,
     description = "Replaces a lost replica with a new one.",
     footer = {"", "The new one must run already. The old one is removed when the new one votes."})
 public final class ReplaceCommand implements Runnable {

@@ -29,6 +29,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv queues}, with the subcommands that only read. */
 @Command(
     name = "queues",
+    mixinStandardHelpOptions = true,
     description = "Lists work queues with their depth and age, or works on one queue.",
     subcommands = {ResolveCommand.Retry.class, ResolveCommand.Discard.class, ReopenCommand.class},
     footer = {"", "The depth excludes dead letters. The age is that of the oldest due job."})
@@ -52,6 +53,7 @@ public final class QueuesCommand extends ListingCommand {
 
   @Command(
       name = "show",
+      mixinStandardHelpOptions = true,
       description = "Shows a queue with its busy workers and recurring jobs, or one job.",
       footer = {"", "Exit code: 0 done, 1 there is no such job or it failed, 2 invalid arguments."})
   int show(
@@ -79,6 +81,7 @@ public final class QueuesCommand extends ListingCommand {
 
   @Command(
       name = "jobs",
+      mixinStandardHelpOptions = true,
       description = "Lists jobs, each with the causes of its last failure.",
       footer = {"", "The list is one snapshot of the queue."})
   int jobs(

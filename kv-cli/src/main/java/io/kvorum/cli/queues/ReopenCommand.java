@@ -17,6 +17,7 @@ import picocli.CommandLine.Mixin;
 /** {@code kv queues reopen}. */
 @Command(
     name = "reopen",
+    mixinStandardHelpOptions = true,
     description =
         "Opens a queue that an interrupted kv undo or kv import has left closed, with the jobs that it has now.",
     footer = {

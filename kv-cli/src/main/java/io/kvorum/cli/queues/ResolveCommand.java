@@ -29,6 +29,7 @@ import picocli.CommandLine.Parameters;
 
 /** Retries or discards jobs. After an interruption, another run does the rest. */
 @Command(
+    mixinStandardHelpOptions = true,
     footer = {
       "",
       "Exit code: 0 done, 1 a named job was not changed or it failed, 2 invalid arguments."

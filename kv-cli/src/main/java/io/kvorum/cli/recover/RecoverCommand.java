@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.recover;
 
-import static java.util.Objects.requireNonNull;
-
 import io.kvorum.api.LogPosition;
 import io.kvorum.cli.backup.BucketOptions;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -39,6 +37,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "recover",
+    mixinStandardHelpOptions = true,
     description = {
       "Recovers a group that has permanently lost its majority.",
       "The replica in DIR, which must not run, becomes the first member of a new cluster.",
@@ -103,7 +102,10 @@ public final class RecoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    CommandSpec command = requireNonNull(spec);
+    CommandSpec command = spec;
+    if (command == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
     PrintWriter out = command.commandLine().getOut();
     for (Path source : valuesFrom) {
       if (!Files.isDirectory(source)) {

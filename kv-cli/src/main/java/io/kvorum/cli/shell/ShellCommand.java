@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.shell;
 
-import static java.util.Objects.requireNonNull;
 import static org.jline.terminal.Terminal.TYPE_DUMB;
 
 import io.kvorum.api.KvException;
@@ -34,6 +33,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv shell}. */
 @Command(
     name = "shell",
+    mixinStandardHelpOptions = true,
     description = "Starts an interactive shell with history and completion.",
     footer = {
       "",
@@ -58,8 +58,11 @@ public final class ShellCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-
-    CommandLine commands = requireNonNull(spec).root().commandLine();
+    CommandSpec own = spec;
+    if (own == null) {
+      throw new IllegalStateException("internal error: the command must be run through picocli");
+    }
+    CommandLine commands = own.root().commandLine();
     List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {

@@ -24,6 +24,7 @@ import picocli.CommandLine.Option;
 /** {@code kv tables check}. */
 @Command(
     name = "check",
+    mixinStandardHelpOptions = true,
     description = "Compares every index with the rows, while the application runs.",
     footer = {
       "",

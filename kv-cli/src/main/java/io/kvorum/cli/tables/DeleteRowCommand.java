@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv tables delete}. */
 @Command(
     name = "delete",
+    mixinStandardHelpOptions = true,
     description = "Deletes a row and its index entries.",
     footer = {"", "Exit code: 0 done, 1 there is no such row or it failed, 2 invalid arguments."})
 final class DeleteRowCommand implements Callable<Integer> {

@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv tables get}. */
 @Command(
     name = "get",
+    mixinStandardHelpOptions = true,
     description = "Prints the row with a primary key.",
     footer = {"", "Exit code: 0 done, 1 there is no such row or it failed, 2 invalid arguments."})
 final class GetRowCommand implements Callable<Integer> {

@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
 /** {@code kv tables rows}. */
 @Command(
     name = "rows",
+    mixinStandardHelpOptions = true,
     description = "Lists rows in the order of their primary keys, or of an index.",
     footer = {"", "Exit code: 0 done, 1 a row is damaged or it failed, 2 invalid arguments."})
 final class ListRowsCommand implements Callable<Integer> {

@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv tables put}. */
 @Command(
     name = "put",
+    mixinStandardHelpOptions = true,
     description = "Adds or changes a row, and maintains its indexes.",
     footer = {
       "",

@@ -15,6 +15,7 @@ import picocli.CommandLine.Option;
 /** {@code kv tables repair}. */
 @Command(
     name = "repair",
+    mixinStandardHelpOptions = true,
     description =
         "Rebuilds the index entries that differ from the rows, while the application runs. Changes no row.",
     footer = {

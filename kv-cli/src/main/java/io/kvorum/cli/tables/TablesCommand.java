@@ -22,6 +22,7 @@ import picocli.CommandLine.Command;
 /** {@code kv tables}: lists the tables, and is the parent of the commands for one table. */
 @Command(
     name = "tables",
+    mixinStandardHelpOptions = true,
     description = "Lists tables with their fields, indexes and sizes, or works on one table.",
     subcommands = {
       GetRowCommand.class,

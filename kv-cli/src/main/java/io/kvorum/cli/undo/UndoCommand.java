@@ -49,6 +49,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv undo}: shows what it would change, asks, and writes. */
 @Command(
     name = "undo",
+    mixinStandardHelpOptions = true,
     description = "Brings the keys of a prefix back from a past moment into a running cluster.",
     footer = {
       "",

@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv export}: writes the entries of a range to a file. */
 @Command(
     name = "export",
+    mixinStandardHelpOptions = true,
     description = "Exports a consistent snapshot of entries to a file.",
     footer = {
       "",

@@ -38,6 +38,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv import}: writes the entries of a file. */
 @Command(
     name = "import",
+    mixinStandardHelpOptions = true,
     description = "Imports entries from a file, overwriting existing keys.",
     footer = {
       "",

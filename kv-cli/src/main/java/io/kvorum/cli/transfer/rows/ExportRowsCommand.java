@@ -42,6 +42,7 @@ import picocli.CommandLine.Spec;
 /** {@code kv tables export}: writes one table to a file, or all tables to a folder. */
 @Command(
     name = "export",
+    mixinStandardHelpOptions = true,
     description = "Exports a snapshot of a table as a file, or of all tables for PostgreSQL.",
     footer = {
       "",

@@ -33,6 +33,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv tables import}: adds and updates rows from a file. */
 @Command(
     name = "import",
+    mixinStandardHelpOptions = true,
     description = "Adds and updates rows from CSV, JSON lines or a workbook.",
     footer = {
       "",
