@@ -114,7 +114,7 @@ public final class CallTurns<S> {
       long bodyNanos,
       Supplier<CompletableFuture<?>> pause) {
     boolean isLocked = holder != null && !holder.equals(Arbiter.CLAIM);
-    if (holder == null || !isLocked || !Priority.isReservation(holder)) {
+    if (holder == null || !(isLocked && Priority.isReservation(holder))) {
       // One reservation breaks a whole chain of assumed writes. If all these calls reserved in
       // turn, they would never stop.
       boolean blamesTail =
@@ -226,7 +226,10 @@ public final class CallTurns<S> {
     return endOf(List.of(rival)).thenCompose(ended -> starts.begin(deadline));
   }
 
-  /** Waits, with a bound, for all that is pending in the groups of a run that is dropped. */
+  /**
+   * Ends the turn of a run that is dropped, and waits, with a bound, for all that is pending in its
+   * groups. All further runs read committed state.
+   */
   public CompletableFuture<Boolean> awaitTail(Map<Arbiter, ? extends RunKeys> run) {
     seesTail = false;
     leave();

@@ -23,15 +23,16 @@ import org.jspecify.annotations.Nullable;
  * @param losses the runs that it has lost although it was starving, and the locks that it has met
  * @param threshold from so many losses on, it reserves
  * @param conflicts in a row despite its reservation
- * @param since when the first of these was, or when it first met the holder
+ * @param since when the first of these was
  * @param holder of the lock that it has met last
+ * @param heldSince when it first met that holder
  */
 record Reserving(
-    int losses, int threshold, int conflicts, long since, @Nullable TransactionId holder) {
+    int losses, int threshold, int conflicts, long since, @Nullable TransactionId holder, long heldSince) {
 
   private static final int LOSSES = 3;
 
-  static final Reserving NOT_YET = new Reserving(0, LOSSES, 0, 0, null);
+  static final Reserving NOT_YET = new Reserving(0, LOSSES, 0, 0, null, 0);
 
   /** After this many conflicts in a row, or conflicts for this long, a reservation is of no use. */
   private static final int CONFLICTS = 6;
@@ -56,7 +57,7 @@ record Reserving(
   }
 
   private Reserving withLosses(int count) {
-    return new Reserving(count, threshold, conflicts, since, holder);
+    return new Reserving(count, threshold, conflicts, since, holder, heldSince);
   }
 
   Reserving after(Outcome outcome, long now) {
@@ -72,17 +73,17 @@ record Reserving(
    */
   private Reserving afterLock(TransactionId met, long now) {
     if (Priority.isReservation(met)) {
-      return new Reserving(losses, threshold, 0, since, holder);
+      return new Reserving(losses, threshold, 0, 0, holder, heldSince);
     } else if (!met.equals(holder)) {
-      return new Reserving(losses + 1, threshold, 0, now, met);
+      return new Reserving(losses + 1, threshold, 0, 0, met, now);
     }
-    return new Reserving(now - since >= STUCK_NANOS ? 0 : losses, threshold, 0, since, met);
+    return new Reserving(now - heldSince >= STUCK_NANOS ? 0 : losses, threshold, 0, 0, met, heldSince);
   }
 
   private Reserving afterVainRun(long now) {
     long first = conflicts == 0 ? now : since;
     return conflicts + 1 >= CONFLICTS || now - first >= CONFLICT_NANOS
-        ? new Reserving(0, 2 * threshold, 0, 0, null)
-        : new Reserving(losses, threshold, conflicts + 1, first, null);
+        ? new Reserving(0, 2 * threshold, 0, 0, holder, heldSince)
+        : new Reserving(losses, threshold, conflicts + 1, first, holder, heldSince);
   }
 }

@@ -117,6 +117,7 @@ final class DecisionsTest {
 
     assertThat(waits.after(lockOf(1), stuck - 1).reserves()).isTrue();
     assertThat(waits.after(lockOf(1), stuck).reserves()).isFalse();
+    assertThat(waits.after(CONFLICT, 1).after(lockOf(1), stuck).reserves()).isFalse();
     assertThat(waits.after(lockOf(2), stuck).reserves()).isTrue();
   }
 }
