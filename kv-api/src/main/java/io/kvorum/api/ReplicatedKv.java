@@ -473,10 +473,11 @@ public interface ReplicatedKv {
    *
    * <p>The same exception follows a return of all disks to snapshots. Each replica notes the time
    * between the last commit that it has stored and its start, and refuses a watch that starts in
-   * that time. So start a watch at a timestamp that a read, a write or an event has given you, and
-   * not at one from a clock. A replica that gets its data from another one after that start lacks
-   * the note. A sharded store refuses only a timestamp that all its groups lack. If that depends on
-   * a group that does not answer, the watch ends with {@link UnavailableException}.
+   * that time. So start a watch at a timestamp that a read or an event of its own range has given
+   * you, or at that of a commit of the same store, and not at one from a clock. A replica that gets
+   * its data from another one after that start lacks the note. A sharded store accepts the
+   * timestamp of a commit that another of its groups still has; if it must ask a group that does
+   * not answer, the watch ends with {@link UnavailableException}.
    *
    * <p>This call only checks its arguments. A subscription ends with onError: {@link
    * ReadTimestampCompactedException}; {@link OverloadedException} when too many are open on this

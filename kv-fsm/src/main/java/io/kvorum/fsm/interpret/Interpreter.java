@@ -131,8 +131,8 @@ public final class Interpreter {
     for (Request request : command.requests()) {
       to = request instanceof Request.Clock clock ? Math.max(to, clock.atLeast()) : to;
     }
-    long from = batch.lastCommitTs();
-    if (from > 0 && from < to) {
+    long from = Math.max(batch.lastCommitTs(), totals.ceiling().ts());
+    if (batch.lastCommitTs() > 0 && from < to) {
       spans.add(new Span(Span.Kind.SKIPPED, from, to));
     }
     return to == command.clockHint() || command.followsTo().isPresent();

@@ -8,20 +8,25 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.simulation.Simulated;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,6 +88,32 @@ final class ResumedWatchTest {
           .hasCauseInstanceOf(UnavailableException.class);
       var unused = cluster.start("n1").groups().get("busy").awaitLeader(PATIENCE);
       assertThat(firstEvent(kv, KeyRange.only(IDLE), position)).isEqualTo(next);
+    }
+  }
+
+  @Test
+  void aLostCommitIsReportedAlthoughAnotherGroupHasRunOn() throws IOException {
+    try (LocalCluster cluster = LocalCluster.start(folder.resolve("disks"), 3)) {
+      addBusyGroup(cluster, "n1=" + cluster.address("n1"), List.of("n1"));
+      cluster.stop("n1");
+      Path snapshot = folder.resolve("snapshot");
+      Path disk = cluster.directory("n1");
+      try (Stream<Path> files = Files.walk(disk)) {
+        for (Path file : files.toList()) {
+          Files.copy(file, snapshot.resolve(disk.relativize(file)));
+        }
+      }
+      long lost = lateCommit(cluster.start("n1").kv());
+      long unused = put(cluster.node("n2").kv(), IDLE);
+
+      cluster.stop("n1");
+      DurableFiles.deleteTree(disk);
+      Files.move(snapshot, disk);
+      ReplicatedKv kv = cluster.start("n1").kv();
+      unused = put(kv, BUSY);
+
+      assertThatThrownBy(() -> firstEvent(kv, KeyRange.only(BUSY), lost))
+          .hasCauseInstanceOf(ReadTimestampCompactedException.class);
     }
   }
 

@@ -39,6 +39,9 @@ public final class Timeline {
   private final Path file;
   private final long startedTs;
 
+  /** The start of the last leap that an earlier run has judged. A replay must not widen it. */
+  private final long judgedTs;
+
   // The end of each span by its start.
   private final NavigableMap<Long, Long> skipped = new ConcurrentSkipListMap<>();
   private final NavigableMap<Long, Long> leased = new ConcurrentSkipListMap<>();
@@ -61,6 +64,7 @@ public final class Timeline {
         endsOf(KINDS.get(kind)).merge(from, to, Math::max);
       }
     }
+    this.judgedTs = skipped.isEmpty() ? -1 : skipped.lastKey();
   }
 
   private NavigableMap<Long, Long> endsOf(Span.Kind kind) {
@@ -81,7 +85,11 @@ public final class Timeline {
   /** Durable on return. To be called before the store gets the entries of these spans. */
   public void add(List<Span> spans, long watermark) throws IOException {
     List<Span> added =
-        spans.stream().map(this::untilStart).filter(span -> span.from() <= span.to()).toList();
+        spans.stream()
+            .filter(span -> !isReplayed(span))
+            .map(this::untilStart)
+            .filter(span -> span.from() <= span.to())
+            .toList();
     if (added.isEmpty()) {
       return;
     }
@@ -97,13 +105,17 @@ public final class Timeline {
     }
   }
 
+  private boolean isReplayed(Span span) {
+    return span.kind() == Span.Kind.SKIPPED && span.from() <= judgedTs && span.to() < startedTs;
+  }
+
   /*
    * Disks go back only while their replicas are stopped. A later timestamp that the log leaps over
-   * may be one of another group.
+   * may be one of another group. Such a leap is kept as an empty span.
    */
   private Span untilStart(Span span) {
     return span.kind() == Span.Kind.SKIPPED
-        ? new Span(span.kind(), span.from(), Math.min(span.to(), startedTs))
+        ? new Span(span.kind(), span.from(), Math.max(span.from(), Math.min(span.to(), startedTs)))
         : span;
   }
 

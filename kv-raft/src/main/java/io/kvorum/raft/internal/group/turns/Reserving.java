@@ -28,7 +28,12 @@ import org.jspecify.annotations.Nullable;
  * @param heldSince when it first met that holder
  */
 record Reserving(
-    int losses, int threshold, int conflicts, long since, @Nullable TransactionId holder, long heldSince) {
+    int losses,
+    int threshold,
+    int conflicts,
+    long since,
+    @Nullable TransactionId holder,
+    long heldSince) {
 
   private static final int LOSSES = 3;
 
@@ -77,7 +82,8 @@ record Reserving(
     } else if (!met.equals(holder)) {
       return new Reserving(losses + 1, threshold, 0, 0, met, now);
     }
-    return new Reserving(now - heldSince >= STUCK_NANOS ? 0 : losses, threshold, 0, 0, met, heldSince);
+    return new Reserving(
+        now - heldSince >= STUCK_NANOS ? 0 : losses, threshold, 0, 0, met, heldSince);
   }
 
   private Reserving afterVainRun(long now) {

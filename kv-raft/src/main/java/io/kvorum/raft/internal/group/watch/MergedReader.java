@@ -117,7 +117,7 @@ final class MergedReader implements CommitReader {
       long afterTs = source.reader.position();
       source.reader = source.share.commits().open(range, afterTs, 0, source.share.reached());
       CommitEvent event = source.reader.next(wanted); // throws if the start was not the reason
-      if (!groups.anyHasHad(startTs)) {
+      if (!groups.anyHasCommitAt(startTs)) {
         throw refusal;
       }
       return event;

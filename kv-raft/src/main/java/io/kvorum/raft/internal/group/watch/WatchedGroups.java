@@ -33,8 +33,8 @@ public interface WatchedGroups {
    */
   List<Share> after(long ts);
 
-  /** Whether a group of a sharded store has reached a timestamp, and accepts it as a start. */
-  default boolean anyHasHad(long ts) {
+  /** Whether a group of a sharded store has a commit with this timestamp. */
+  default boolean anyHasCommitAt(long ts) {
     return false;
   }
 

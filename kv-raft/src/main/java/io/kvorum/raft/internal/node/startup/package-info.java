@@ -41,9 +41,9 @@
  *
  * <p>A return to disk snapshots keeps the id, so each replica notes which timestamps the log has
  * skipped around its start ({@code Timeline}). A watch that starts at one of them has seen commits
- * that are lost, unless another group of the store has had that timestamp. The same file lists the
- * announcements that have ended, for exports and undos of a past moment. It is no state record,
- * because replicas of two releases must hold the same bytes.
+ * that are lost, unless another group of the store has a commit with that timestamp. The same file
+ * lists the announcements that have ended, for exports and undos of a past moment. It is no state
+ * record, because replicas of two releases must hold the same bytes.
  */
 @NullMarked
 package io.kvorum.raft.internal.node.startup;

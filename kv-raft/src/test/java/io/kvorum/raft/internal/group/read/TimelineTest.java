@@ -32,6 +32,16 @@ class TimelineTest {
   }
 
   @Test
+  void aReplayedChangeOfLeaderIsNoStop() throws IOException {
+    Span whileRunning = new Span(SKIPPED, 10, 20);
+    new Timeline(directory, 5).add(List.of(whileRunning), 0);
+    Timeline restarted = new Timeline(directory, 34);
+    restarted.add(List.of(whileRunning, new Span(SKIPPED, 30, 40)), 0);
+
+    assertThat(LongStream.range(0, 50).filter(restarted::wasSkipped)).containsExactly(31L, 32L);
+  }
+
+  @Test
   void aCutRecordCostsNoOtherOne() throws IOException {
     Timeline first = new Timeline(directory, 0);
     first.add(List.of(new Span(LEASED, 1, 5)), 0);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.reads;
 
+import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreReader;
@@ -113,16 +114,19 @@ public final class WatchedShards implements WatchedGroups {
   }
 
   @Override
-  public boolean anyHasHad(long ts) {
+  public boolean anyHasCommitAt(long ts) {
     UnavailableException silence = null;
     for (Shard shard : shards.all()) {
       try {
         if (shard.access().timestamps().awaitNewest(shards.scheduler().deadline(TIMEOUT)) >= ts) {
-          Object unused = shard.access().commits().open(range, ts, ts, shard::lastCommitTs).next(1);
-          return true;
+          CommitEvent first =
+              shard.access().commits().open(KeyRange.all(), ts - 1, 0, shard::lastCommitTs).next(1);
+          if (first != null && first.commitTs() == ts) {
+            return true;
+          }
         }
-      } catch (ReadTimestampCompactedException refusesToo) {
-        // another group may have had it
+      } catch (ReadTimestampCompactedException forgotten) {
+        // another group may have the commit
       } catch (UnavailableException e) {
         silence = e;
       }
