@@ -88,6 +88,10 @@ final class RollingUpgradeTest {
   private void startAll() {
     IDS.forEach(id -> begin(id, true));
     replicas.values().forEach(ReplicaProcess::awaitReady);
+    // A replica that is still empty gives no vote once another one has stopped.
+    await()
+        .atMost(PATIENCE)
+        .until(() -> IDS.stream().allMatch(id -> replica(id).status().applied().index() > 0));
   }
 
   private ReplicaProcess start(String id, boolean older) {
