@@ -49,7 +49,7 @@ public record ChaosSetup(
    */
   public record Placed(int mostNodes, int groups, List<String> settings) {}
 
-  /** One listed group in plain text, without keepsBackups. */
+  /** One listed group in plain text, without backups. */
   static final ChaosSetup PLAIN =
       new ChaosSetup(Origin.LISTED, false, false, false, false, null, false);
 
