@@ -98,7 +98,7 @@ public final class Arbiter {
    */
   public Turns.Turn join(
       List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
-    tail.keep(standing.isStarving());
+    tail.keep(standing.keepsLosing());
     Turns.Turn turn = turns.join(keys, standing, deadline, before);
     if (!turn.reached().isDone()) {
       try {

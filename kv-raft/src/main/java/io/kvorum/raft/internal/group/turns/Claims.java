@@ -32,7 +32,7 @@ final class Claims {
   /** How long a process waits for a grant. */
   static final long TIMEOUT_NANOS = 3 * Turns.MAX_NANOS;
 
-  /** The end of a claim with this number reports a conflict. */
+  /** To take this claim only waits for those on its keys. To end it reports a conflict. */
   static final long NO_CLAIM = 0;
 
   private final HotKeys hotKeys;
@@ -79,7 +79,9 @@ final class Claims {
   }
 
   CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
-    if (request.step() == PeerRequest.Turn.Step.TAKE) {
+    if (request.step() == PeerRequest.Turn.Step.TAKE && request.number() == NO_CLAIM) {
+      return endOfAllOn(request.keys()).thenApply(ended -> new PeerAnswer.Done());
+    } else if (request.step() == PeerRequest.Turn.Step.TAKE) {
       Claim claim = add(request);
       Runnable disown = asker.own(() -> end(request.number()));
       CompletableFuture<Void> unused = claim.ended.thenRun(disown);
@@ -91,6 +93,14 @@ final class Claims {
       end(request.number());
     }
     return CompletableFuture.completedFuture(new PeerAnswer.Done());
+  }
+
+  private synchronized CompletableFuture<?> endOfAllOn(List<ByteString> keys) {
+    return CompletableFuture.allOf(
+        claims.values().stream()
+            .filter(claim -> !Collections.disjoint(claim.request.keys(), keys))
+            .map(claim -> claim.ended)
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   private synchronized Claim add(PeerRequest.Turn request) {

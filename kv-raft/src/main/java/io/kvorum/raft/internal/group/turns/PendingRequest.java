@@ -21,6 +21,9 @@ public final class PendingRequest {
   /** What a key costs in memory, beside its bytes. */
   private static final int KEY_OVERHEAD = 64;
 
+  /** So a stream of readers cannot hold a write back. */
+  private static final int MAX_OVERTAKEN = 16;
+
   enum Kind {
     WRITE,
     ONE_PHASE,
@@ -55,10 +58,14 @@ public final class PendingRequest {
   /** A Bloom filter of the changed keys. */
   private final long filter;
 
+  private volatile boolean isTaken;
+
   // guarded by the tail
   long index; // of its entry, once a follower has appended it
   long commitTs = NOT_COMMITTED;
   boolean isDoomed;
+  int overtaken; // by so many later requests
+  int overtakes; // so many earlier ones
 
   PendingRequest(RequestName id, TransactionRequest transaction) {
     this.id = id;
@@ -136,6 +143,21 @@ public final class PendingRequest {
   /** The leader has put it into an entry, which is on its way to the followers. */
   public void proposed() {
     proposed.complete(true);
+  }
+
+  /** The leader has closed the entry that will carry it. */
+  public void taken() {
+    isTaken = true;
+  }
+
+  /** Whether it is probably still in the leader's queue, so that another request can pass it. */
+  boolean mayBeOvertaken() {
+    return !isTaken && index == 0 && commitTs == NOT_COMMITTED && overtaken < MAX_OVERTAKEN;
+  }
+
+  /** How many of the requests that wait for an entry are to come behind it, once it is admitted. */
+  public int overtakes() {
+    return overtakes;
   }
 
   /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */

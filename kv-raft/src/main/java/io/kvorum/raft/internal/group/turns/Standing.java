@@ -6,44 +6,55 @@ import java.util.concurrent.TimeUnit;
 /**
  * What a call has lost so far, and what that entitles it to.
  *
- * @param losses its runs that others have defeated
+ * @param losses its runs that others have defeated; a refusal by a claim counts as several
  * @param wastedNanos the time of their bodies
  * @param bodyNanos the time of the last of them
- * @param meetsOthers whether other processes are taken to want its keys
+ * @param metClaim whether the claim of another process has refused the last of them
  * @param spansGroups whether its runs take locks, which the tail cannot see through
  */
 public record Standing(
-    int losses, long wastedNanos, long bodyNanos, boolean meetsOthers, boolean spansGroups) {
+    int losses, long wastedNanos, long bodyNanos, boolean metClaim, boolean spansGroups) {
 
   public static final Standing FRESH = new Standing(0, 0, 0, false, false);
 
   /** A quick body probably wins one of so many runs, at no cost to other calls. */
   private static final int LOSSES = 3;
 
+  /** So many calls in a line are worth the round trip and the commit that a claim costs. */
+  private static final int BACKLOG = 4;
+
   /** A longer body rarely ends before the next caller comes. */
   private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final long WASTED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /**
-   * After one more lost run. A call that loses although it is starving has met a process that its
-   * claim does not keep out, so all calls on its keys had better take turns with that one.
-   *
-   * @param toClaim whether it has met the claim of another process
-   */
+  /** After one more lost run. */
   public Standing afterLoss(long nanos, boolean toClaim, boolean overGroups) {
-    boolean others = meetsOthers || toClaim || overGroups || isStarving();
-    return new Standing(losses + 1, wastedNanos + nanos, nanos, others, overGroups);
+    int all = losses + (toClaim ? LOSSES : 1);
+    return new Standing(all, wastedNanos + nanos, nanos, toClaim, overGroups);
   }
 
-  /** Whether it keeps losing. */
+  /** Whether it needs the tail, and a turn that holds in its process. */
+  boolean keepsLosing() {
+    return losses >= LOSSES || isStarving();
+  }
+
+  /** Whether it needs a claim, which holds up all other processes. */
   boolean isStarving() {
-    return losses >= LOSSES || wastedNanos >= WASTED_NANOS;
+    return losses >= 2 * LOSSES || wastedNanos >= WASTED_NANOS;
   }
 
   /** Whether its turn holds against the first runs of its own process. */
   boolean excludesOthers() {
-    return isStarving() || spansGroups || bodyNanos >= QUICK_NANOS;
+    return keepsLosing() || spansGroups || bodyNanos >= QUICK_NANOS;
+  }
+
+  /**
+   * Whether all calls of a line had better take turns with other processes. A call that loses in a
+   * turn that holds has met one. For a short line, lost runs cost less than claims.
+   */
+  boolean shares(int callsInLine) {
+    return spansGroups || (callsInLine >= BACKLOG && (metClaim || losses > LOSSES || isStarving()));
   }
 
   /** Whether it has time for so few runs that it must reserve at once. */

@@ -55,6 +55,9 @@ public final class Tail {
   /** A follower that is further behind reads no entries ahead. */
   private static final int MAX_UNREAD = 64;
 
+  /** A request overtakes no more, because each place costs a check. */
+  private static final int MAX_PASSED = 32;
+
   private record Entry(long index, ByteString logData) {}
 
   private final Scheduler scheduler;
@@ -314,7 +317,7 @@ public final class Tail {
     return prepare == null ? null : prepare.transaction.startingAt(TransactionRequest.BLIND);
   }
 
-  /** Puts a request at the end. Returns null, unless it is doomed and may be refused. */
+  /** Gives a request its place. Returns null, unless it is doomed and may be refused. */
   synchronized @Nullable Refusal enter(PendingRequest request, boolean mayRefuse) {
     if (byId.containsKey(request.id)) {
       return null;
@@ -322,11 +325,32 @@ public final class Tail {
     Refusal doom = doomOf(request, predicted().size());
     if (doom != null && mayRefuse) {
       uses++;
-      return doom;
+      return overtakes(request, doom) ? null : doom;
     }
     request.isDoomed = doom != null;
     boolean unused = add(request, open.size());
     return null;
+  }
+
+  /* Puts a request before the writers of keys that it has only read, if all of them then commit. */
+  private boolean overtakes(PendingRequest request, Refusal atTheEnd) {
+    int place = open.size();
+    for (Refusal doom = atTheEnd; doom != null; doom = doomOf(request, place)) {
+      place = open.indexOf(doom.rival());
+      if (place < Math.max(0, open.size() - MAX_PASSED)
+          || request.changes.containsKey(((Outcome.Conflict) doom.outcome()).key())) {
+        return false;
+      }
+    }
+    List<PendingRequest> passed = List.copyOf(open.subList(place, open.size()));
+    if (!passed.stream().allMatch(PendingRequest::mayBeOvertaken)
+        || defeatsOneFrom(place, request)
+        || !add(request, place)) {
+      return false;
+    }
+    passed.forEach(later -> later.overtaken++);
+    request.overtakes = passed.size();
+    return true;
   }
 
   private boolean add(PendingRequest request, int place) {

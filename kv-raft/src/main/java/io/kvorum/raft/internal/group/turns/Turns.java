@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * caller finds its writes in the tail.
  *
  * Other processes are kept out by a claim at the leader. One claim serves all calls whose keys are
- * connected, because each claim costs a round trip and a commit. Where processes compete, a line is
- * shared: its keys are then written only under an open claim, with or without a turn.
+ * connected, because each claim costs a round trip and a commit. Where processes compete, a long line is
+ * shared: its keys are then written only under an open claim, with or without a turn. A short line
+ * that has met a claim only waits for its end. If it claimed in return, claims would never stop.
  */
 
 /**
@@ -171,7 +172,10 @@ public final class Turns {
           long now = scheduler.nanos();
           for (ByteString key : keys) {
             Line line = lines.computeIfAbsent(key, Line::new);
-            line.sharedUntil = standing.meetsOthers() ? now + MAX_NANOS : line.sharedUntil;
+            if (standing.shares(line.waiting.size() + 1)) {
+              line.sharedUntil = now + MAX_NANOS;
+            }
+            line.isTaken |= standing.metClaim() && line.claim == null;
             turn.own.add(line);
           }
           turn.number = turns++;
@@ -244,16 +248,19 @@ public final class Turns {
   private void advance(Turn turn) {
     long now = scheduler.nanos();
     boolean needsClaim = turn.standing.isStarving();
+    boolean isTaken = false;
     for (Line line : turn.own) {
       if (line.running != null || line.waiting.isEmpty() || line.waiting.first() != turn) {
         return;
       }
       needsClaim |= line.isShared(now);
+      isTaken |= line.isTaken;
     }
-    if (!needsClaim || turn.own.stream().allMatch(line -> line.isOpen(now))) {
+    if (!(needsClaim || isTaken) || turn.own.stream().allMatch(line -> line.isOpen(now))) {
       turn.begin(needsClaim);
     } else if (turn.own.stream().allMatch(line -> line.claim == null)) {
-      new Claim(connectedTo(turn)).ask(turn);
+      long number = needsClaim ? scheduler.random().nextLong() | 1 : Claims.NO_CLAIM;
+      new Claim(connectedTo(turn), number).ask(turn);
     } else {
       for (Line line : turn.own) {
         if (line.claim != null && line.claim.isGranted) {
@@ -284,6 +291,7 @@ public final class Turns {
     final NavigableSet<Turn> waiting = new TreeSet<>(ORDER);
     @Nullable Turn running;
     @Nullable Claim claim;
+    boolean isTaken; // by the claim of another process
     long advancedAt = scheduler.nanos();
     long sharedUntil = advancedAt;
 
@@ -306,15 +314,16 @@ public final class Turns {
    */
   private final class Claim {
     final List<Line> own;
-    final long number = scheduler.random().nextLong() | 1; // never NO_CLAIM
+    final long number; // NO_CLAIM if it only waits for the claims of others
     Function<PeerRequest.Turn, CompletableFuture<?>> granter = CompletableFuture::completedFuture;
     boolean isGranted;
     long openUntil;
     int users;
     @Nullable Future<?> alarm;
 
-    Claim(List<Line> own) {
+    Claim(List<Line> own, long number) {
       this.own = own;
+      this.number = number;
     }
 
     void ask(Turn first) {
@@ -337,7 +346,8 @@ public final class Turns {
         cancel(alarm);
         alarm = scheduler.after(MAX_NANOS, () -> change(this::end));
         isGranted = true;
-        openUntil = scheduler.nanos() + OPEN_NANOS;
+        openUntil = scheduler.nanos() + (number == Claims.NO_CLAIM ? 0 : OPEN_NANOS);
+        own.forEach(line -> line.isTaken = false);
         users++;
         advance(own);
         release();
@@ -354,8 +364,10 @@ public final class Turns {
       if (own.get(0).claim == this) {
         cancel(alarm);
         own.forEach(line -> line.claim = null);
-        PeerRequest.Turn end = new PeerRequest.Turn(Step.END, number, own.get(0).key);
-        effects.add(() -> granter.apply(end).isDone()); // a grant also ends by itself
+        if (number != Claims.NO_CLAIM) {
+          PeerRequest.Turn end = new PeerRequest.Turn(Step.END, number, own.get(0).key);
+          effects.add(() -> granter.apply(end).isDone()); // a grant also ends by itself
+        }
         advance(own);
       }
     }

@@ -101,6 +101,11 @@ final class Attempt implements ProposalBatcher.Proposal {
     return refusal == null ? null : () -> refuse(refusal);
   }
 
+  @Override
+  public int overtakes() {
+    return request == null ? 0 : request.overtakes();
+  }
+
   private void refuse(Tail.Refusal refusal) {
     Reply reply = new Reply(LogPosition.NONE, false, List.of(refusal.outcome()));
     CompletableFuture<Void> unused =
@@ -135,6 +140,9 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   @Override
   public boolean take() {
+    if (request != null && leader == null) {
+      request.taken();
+    }
     boolean begins = owner.begins(this);
     if (!begins) {
       owner.dropped(this);

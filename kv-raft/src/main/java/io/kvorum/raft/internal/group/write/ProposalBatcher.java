@@ -127,6 +127,11 @@ final class ProposalBatcher {
       return null;
     }
 
+    /** After {@link #enter}: how many of the commands that wait are to come behind it. */
+    default int overtakes() {
+      return 0;
+    }
+
     /** When the command was submitted, as System.nanoTime. */
     long begun();
 
@@ -194,13 +199,23 @@ final class ProposalBatcher {
         } else if (pass.contains(proposal)) {
           passing.add(proposal);
         } else {
-          waiting.add(proposal);
+          enqueue(proposal, proposal.overtakes());
           waitingBytes += sizeOf(proposal);
         }
       }
     }
     proposeNext();
     refusals.forEach(Runnable::run);
+  }
+
+  private void enqueue(Proposal proposal, int overtakes) {
+    Proposal last = overtakes == 0 ? null : waiting.pollLast();
+    if (last == null) {
+      waiting.add(proposal);
+    } else {
+      enqueue(proposal, overtakes - 1);
+      waiting.add(last);
+    }
   }
 
   /**

@@ -10,6 +10,7 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.TransactionId;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -36,16 +37,34 @@ final class DecisionsTest {
         .count();
   }
 
-  @Test
-  void aCallStarvesByItsLossesOrByTheirTime() {
-    Standing twice = lost(0).afterLoss(0, false, false);
-    Standing thrice = twice.afterLoss(0, false, false);
+  private static Standing lostTimes(int losses) {
+    return Stream.iterate(Standing.FRESH, last -> last.afterLoss(0, false, false))
+        .skip(losses)
+        .findFirst()
+        .orElseThrow();
+  }
 
-    assertThat(Stream.of(twice, thrice, lost(99), lost(100)).map(Standing::isStarving))
+  @Test
+  void aCallStarvesByItsLossesByTheirTimeOrByTwoClaimsOfOthers() {
+    Standing turnedAway = Standing.FRESH.afterLoss(0, true, false);
+
+    assertThat(Stream.of(lostTimes(2), lostTimes(3)).map(Standing::excludesOthers))
+        .containsExactly(false, true);
+    assertThat(Stream.of(lostTimes(5), lostTimes(6), lost(99), lost(100)).map(Standing::isStarving))
         .containsExactly(false, true, false, true);
-    assertThat(thrice.meetsOthers()).isFalse();
-    assertThat(thrice.afterLoss(0, false, false).meetsOthers()).isTrue();
-    assertThat(Standing.FRESH.afterLoss(0, true, false).meetsOthers()).isTrue();
+    assertThat(
+            Stream.of(turnedAway, turnedAway.afterLoss(0, true, false)).map(Standing::isStarving))
+        .containsExactly(false, true);
+  }
+
+  @Test
+  void onlyALongLineOrOneOverGroupsTakesTurnsWithOtherProcesses() {
+    Standing turnedAway = Standing.FRESH.afterLoss(0, true, false);
+
+    assertThat(List.of(turnedAway.shares(3), turnedAway.shares(4))).containsExactly(false, true);
+    assertThat(List.of(lostTimes(3).shares(9), lostTimes(4).shares(9)))
+        .containsExactly(false, true);
+    assertThat(Standing.FRESH.afterLoss(0, false, true).shares(1)).isTrue();
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,10 +79,43 @@ final class TailTest {
     assertThat(admits(put(A, 1))).isTrue();
     assertThat(admits(put(A, 2))).isFalse();
     assertThat(admits(put(A, 2, write(A, 1)))).isTrue();
-    assertThat(admits(put(B, 1, write(A, 1)))).as("an earlier write").isFalse();
+    assertThat(admits(put(A, 3, write(A, 1)))).as("an earlier write").isFalse();
     assertThat(admits(put(B, 1, write(B, 7)))).as("a write that never came").isFalse();
     assertThat(seen(A)).isEqualTo(write(A, 2));
     assertThat(seen(B)).isNull();
+  }
+
+  private PendingRequest reads(byte[] read, Mutation write) {
+    var transaction = new TransactionRequest(START, List.of(write), List.of(read), List.of());
+    return parse(once(new Request.OnePhase(transaction)));
+  }
+
+  @Test
+  void aReaderGoesBeforeWritersThatStillWaitForAnEntry() {
+    PendingRequest first = parse(put(A, 1));
+    assertThat(tail.enter(first, true)).isNull();
+    assertThat(admits(put(A, 2, write(A, 1)))).isTrue();
+    PendingRequest ofTheSnapshot = reads(A, write(B, 1));
+    PendingRequest ofTheFirst = parse(put(new byte[] {'c'}, 1, write(A, 1)));
+
+    assertThat(tail.enter(ofTheSnapshot, true)).isNull();
+    assertThat(tail.enter(ofTheFirst, true)).isNull();
+
+    assertThat(List.of(ofTheSnapshot.overtakes(), ofTheFirst.overtakes())).containsExactly(2, 1);
+    assertThat(seen(A)).isEqualTo(write(A, 2));
+    first.taken();
+    assertThat(tail.enter(reads(A, write(new byte[] {'d'}, 1)), true)).isNotNull();
+  }
+
+  @Test
+  void noReaderGoesBeforeAWriterThatItWouldDefeatOrThatHasBeenPassedOften() {
+    assertThat(tail.enter(reads(B, write(A, 1)), true)).isNull();
+    assertThat(tail.enter(reads(A, write(B, 1)), true)).as("write skew").isNotNull();
+
+    assertThat(
+            IntStream.range(0, 20)
+                .filter(i -> tail.enter(reads(A, write(new byte[] {(byte) i}, 1)), true) == null))
+        .hasSize(16);
   }
 
   @Test
@@ -102,7 +136,7 @@ final class TailTest {
 
   @Test
   void readsAndScansMeetPlainWritesButAdditionsMeetNothing() {
-    assertThat(admits(once(new Request.Write(List.of(), List.of(Update.add(A, 1)))))).isTrue();
+    tail.appended(2, Commands.of(once(new Request.Write(List.of(), List.of(Update.add(A, 1))))));
     List<Mutation> other = List.of(write(B, 1));
     for (TransactionRequest doomed :
         List.of(

@@ -27,6 +27,7 @@ final class TurnsTest {
   private static final Duration LONGEST = Duration.ofNanos(Turns.MAX_NANOS);
   private static final Standing LOST_ONCE = Standing.FRESH.afterLoss(0, false, false);
   private static final Standing TURNED_AWAY = Standing.FRESH.afterLoss(0, true, false);
+  private static final Standing OVER_GROUPS = Standing.FRESH.afterLoss(0, false, true);
   private static final Standing STARVING = Standing.FRESH.afterLoss(100_000_000, false, false);
 
   private final ManualClock clock = new ManualClock();
@@ -107,10 +108,10 @@ final class TurnsTest {
 
   @Test
   void aBusyProcessHandsItsKeysOnAndThenClaimsAllThatAreConnected() {
-    Turn first = join(one, "ab", TURNED_AWAY);
-    Turn other = join(two, "b", TURNED_AWAY);
-    Turn next = join(one, "ab", TURNED_AWAY);
-    Turn connected = join(one, "bc", TURNED_AWAY);
+    Turn first = join(one, "ab", OVER_GROUPS);
+    Turn other = join(two, "b", OVER_GROUPS);
+    Turn next = join(one, "ab", OVER_GROUPS);
+    Turn connected = join(one, "bc", OVER_GROUPS);
     assertThat(two.keptFrom(null, keys("b"))).isNotNull();
     clock.advance(Duration.ofNanos(Turns.OPEN_NANOS));
 
@@ -124,6 +125,31 @@ final class TurnsTest {
     next.leave();
     assertThat(connected.reached()).isDone();
     assertThat(asked).hasSize(messages);
+  }
+
+  @Test
+  void aShortLineWaitsForTheClaimOfAnotherProcessAndClaimsNothing() {
+    Turn starving = join(one, "a", STARVING);
+    Turn waits = join(two, "a", TURNED_AWAY);
+    assertThat(waits.reached()).isNotDone();
+
+    starving.leave();
+
+    assertThat(waits.reached()).isCompletedWithValue(true);
+    assertThat(leaderKeepsOut(1, "a")).isFalse();
+    waits.leave();
+    assertThat(two.isQuiet()).isTrue();
+  }
+
+  @Test
+  void aLongLineClaimsInReturn() {
+    Turn starving = join(one, "a", STARVING);
+    List<Turn> line = Stream.generate(() -> join(two, "a", TURNED_AWAY)).limit(4).toList();
+
+    starving.leave();
+
+    assertThat(line.get(0).reached()).isCompletedWithValue(true);
+    assertThat(leaderKeepsOut(1, "a")).isTrue();
   }
 
   @Test

@@ -106,6 +106,25 @@ class ProposalBatcherTest {
   }
 
   @Test
+  void aCommandThatOvertakesOthersStandsBeforeThemInTheEntry() {
+    List<Caller> callers = callers(5);
+    Caller late =
+        new Caller(1) {
+          @Override
+          public int overtakes() {
+            return 2;
+          }
+        };
+    groups.add(late);
+    apply(0);
+    apply(2);
+
+    assertThat(List.of(callers.get(2), late, callers.get(3), callers.get(4)))
+        .flatExtracting(caller -> caller.answers)
+        .containsExactly("applied 200", "applied 201", "applied 202", "applied 203");
+  }
+
+  @Test
   void aSecondEntryWaitsUntilItCarriesAsMuchAsTheFirst() {
     callers(8);
     apply(0);
