@@ -57,7 +57,9 @@ public final class PeerMain {
                   Arrays.stream(Workload.values()).filter(w -> w.isOfferedBy(target)).toList(),
                   echo.port())));
       KeySpace keys = new KeySpace(start.place().keys());
-      serve(start, target, new LoadDriver(target, keys, start.threads(), start.seed()));
+      // With one seed, the callers of all replicas would ask for the same keys at the same time.
+      long seed = start.seed() + ((long) start.place().self() << Integer.SIZE);
+      serve(start, target, new LoadDriver(target, keys, start.threads(), seed));
       return 0;
     } catch (Exception | LinkageError e) { // a native library may not load
       e.printStackTrace();
