@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * What a call has lost so far, and what that entitles it to.
  *
- * @param losses its runs that others have defeated; a refusal by a claim counts as several
+ * @param losses its runs that others have defeated
  * @param wastedNanos the time of their bodies
  * @param bodyNanos the time of the last of them
  * @param metClaim whether the claim of another process has refused the last of them
@@ -20,6 +20,9 @@ public record Standing(
   /** A quick body probably wins one of so many runs, at no cost to other calls. */
   private static final int LOSSES = 3;
 
+  /** Where every other run is lost, one call in 64 loses so many by chance. */
+  private static final int STARVING_LOSSES = 6;
+
   /** So many calls in a line are worth the round trip and the commit that a claim costs. */
   private static final int BACKLOG = 4;
 
@@ -28,9 +31,9 @@ public record Standing(
 
   private static final long WASTED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** After one more lost run. */
+  /** After one more lost run. Who meets two claims in a row will find no gap between them. */
   public Standing afterLoss(long nanos, boolean toClaim, boolean overGroups) {
-    int all = losses + (toClaim ? LOSSES : 1);
+    int all = Math.max(losses + 1, toClaim && metClaim ? STARVING_LOSSES : 0);
     return new Standing(all, wastedNanos + nanos, nanos, toClaim, overGroups);
   }
 
@@ -41,7 +44,7 @@ public record Standing(
 
   /** Whether it needs a claim, which holds up all other processes. */
   boolean isStarving() {
-    return losses >= 2 * LOSSES || wastedNanos >= WASTED_NANOS;
+    return losses >= STARVING_LOSSES || wastedNanos >= WASTED_NANOS;
   }
 
   /** Whether its turn holds against the first runs of its own process. */

@@ -209,7 +209,8 @@ public sealed interface PeerRequest {
   /**
    * About a claim on contended keys.
    *
-   * @param number names the claim; drawn at random by the process that makes it
+   * @param number names the claim; drawn at random by the process that makes it. With 0, {@link
+   *     Step#TAKE} only waits for the claims on the keys, and {@link Step#END} reports a conflict
    * @param keys at least one; release 0.10 sends and reads only the first
    * @param process for {@link Step#TAKE}: as {@link Submit#firstSendBy}
    * @param ageNanos for {@link Step#TAKE}: how long ago the call began that waits first
