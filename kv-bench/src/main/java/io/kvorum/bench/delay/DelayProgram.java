@@ -30,7 +30,7 @@ public final class DelayProgram implements AutoCloseable {
     try (DelayedHosts hosts = DelayedHosts.create(this, delays, 2)) {
       List<String> command = new ArrayList<>(hosts.commandPrefix(0));
       command.add("true");
-      Programs.run(new ProcessBuilder(command));
+      Programs.run(120, new ProcessBuilder(command));
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(
@@ -50,7 +50,8 @@ public final class DelayProgram implements AutoCloseable {
         Files.write(source, in.readAllBytes());
       }
       Path compiled = folder().resolve("delay");
-      Programs.run(new ProcessBuilder("cc", "-O2", "-o", compiled.toString(), source.toString()));
+      Programs.run(
+          120, new ProcessBuilder("cc", "-O2", "-o", compiled.toString(), source.toString()));
       program = compiled;
     }
     return program.toString();

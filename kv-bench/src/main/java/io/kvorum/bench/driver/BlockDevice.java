@@ -83,7 +83,7 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
     if (counts == null) {
       return null;
     }
-    Programs.run(new ProcessBuilder("sync", "-f", folder.toString()));
+    Programs.run(300, new ProcessBuilder("sync", "-f", folder.toString()));
     return read(counts);
   }
 

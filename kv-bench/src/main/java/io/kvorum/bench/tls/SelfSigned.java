@@ -27,6 +27,7 @@ public final class SelfSigned {
   public static void write(Path folder, List<String> addresses) throws IOException {
     Path file = folder.resolve(FILE);
     Programs.run(
+        60,
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
             "-genkeypair",

@@ -77,6 +77,6 @@ final class Certificates {
 
   private void openssl(String words, Object... values) throws IOException {
     String command = String.format(Locale.ROOT, "openssl " + words, values);
-    Programs.run(new ProcessBuilder(command.split(" ", -1)).directory(folder.toFile()));
+    Programs.run(60, new ProcessBuilder(command.split(" ", -1)).directory(folder.toFile()));
   }
 }

@@ -58,7 +58,11 @@ final class Expect {
 
   /** Waits up to a minute for a condition. */
   static void until(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    until(what, 60, condition);
+  }
+
+  static void until(String what, int limitSeconds, BooleanSupplier condition) {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(limitSeconds);
     while (!condition.getAsBoolean()) {
       that(System.nanoTime() - end < 0, "timed out waiting for " + what);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));

@@ -199,7 +199,7 @@ final class LargePromises {
     long soon = lives.timestamp() + (2_000L << Timestamps.LOGICAL_BITS);
     kv.putStream(bytes(prefix + "goes"), value.stream(), soon);
     for (ReplicatedKv reader : replicas) {
-      until("the value to expire", () -> !isThere(reader, prefix + "goes"));
+      until("the value to expire", 30, () -> !isThere(reader, prefix + "goes"));
       expect(value, reader.openStream(bytes(prefix + "lives")));
     }
   }

@@ -138,7 +138,9 @@ final class WritePromises {
     if (written.timestamp() < soon) {
       // Expiry is judged at the newest commit: the value stays until a commit reaches its expiry.
       until(
-          "the log's clock", () -> kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() >= soon);
+          "the log's clock",
+          30,
+          () -> kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() >= soon);
     }
     for (ReplicatedKv reader : replicas) {
       value(null, reader, prefix + "soon");

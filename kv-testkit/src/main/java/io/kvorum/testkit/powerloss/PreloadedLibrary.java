@@ -72,6 +72,7 @@ record PreloadedLibrary(@Nullable Path file, String reason) {
     }
     try {
       Programs.run(
+          60,
           new ProcessBuilder(
               compiler,
               "-O2",

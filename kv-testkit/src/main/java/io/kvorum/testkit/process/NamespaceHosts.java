@@ -169,7 +169,7 @@ public final class NamespaceHosts implements Hosts {
     List<String> command = new ArrayList<>(List.of("ip"));
     command.addAll(List.of(arguments));
     try {
-      Programs.run(new ProcessBuilder(command));
+      Programs.run(20, new ProcessBuilder(command));
     } catch (IOException e) {
       throw new ReplicaProcessException(String.valueOf(e.getMessage()));
     }

@@ -19,8 +19,6 @@ import java.util.stream.Stream;
  */
 public final class Programs {
 
-  private static final long LIMIT_MINUTES = 5;
-
   private Programs() {}
 
   /** The path of a program on the {@code PATH}, or in the folders of the administrator's tools. */
@@ -37,13 +35,13 @@ public final class Programs {
   /**
    * Runs a program to its end.
    *
-   * @throws IOException if it cannot start, fails, or takes five minutes; the message has its
-   *     output
+   * @throws IOException if it cannot start, fails, or takes longer; the message has its output
    */
-  public static void run(ProcessBuilder program) throws IOException {
+  public static void run(int limitSeconds, ProcessBuilder program) throws IOException {
     Path output = Files.createTempFile("kvorum-program", ".txt");
     try {
-      if (!succeeds(program.redirectErrorStream(true).redirectOutput(output.toFile()).start())) {
+      program.redirectErrorStream(true).redirectOutput(output.toFile());
+      if (!succeeds(program.start(), limitSeconds)) {
         String said = new String(Files.readAllBytes(output), StandardCharsets.UTF_8).strip();
         throw new IOException(String.join(" ", program.command()) + " has failed: " + said);
       }
@@ -52,10 +50,10 @@ public final class Programs {
     }
   }
 
-  private static boolean succeeds(Process process) throws IOException {
+  private static boolean succeeds(Process process, int limitSeconds) throws IOException {
     try {
       process.getOutputStream().close();
-      return process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES) && process.exitValue() == 0;
+      return process.waitFor(limitSeconds, TimeUnit.SECONDS) && process.exitValue() == 0;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while waiting for a program");

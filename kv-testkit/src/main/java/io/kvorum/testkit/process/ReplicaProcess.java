@@ -308,7 +308,7 @@ public final class ReplicaProcess implements AutoCloseable {
   /* Java can send no signal but those that end a process. */
   private void signal(String name) {
     try {
-      Programs.run(new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())));
+      Programs.run(10, new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())));
     } catch (IOException e) {
       throw new ReplicaProcessException(String.valueOf(e.getMessage()));
     }
