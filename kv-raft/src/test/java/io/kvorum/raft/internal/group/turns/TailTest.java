@@ -247,6 +247,22 @@ final class TailTest {
   }
 
   @Test
+  void aTailThatDoesNotPayIsDroppedUntilACallKeepsLosing() {
+    for (int i = 0; i < 500; i++) {
+      carryOut(2 + i, put(new byte[] {(byte) i, (byte) (i >> 8)}, 1), new Outcome.Committed(5));
+    }
+    clock.advance(Duration.ofNanos(Upkeep.PERIOD_NANOS));
+    carryOut(502, put(A, 0), CONFLICT);
+    assertThat(admits(put(A, 1))).isTrue();
+    assertThat(seen(A)).isNull();
+
+    tail.keep(true);
+
+    assertThat(admits(put(A, 2))).isTrue();
+    assertThat(seen(A)).isEqualTo(write(A, 2));
+  }
+
+  @Test
   void theTailIsBoundedAndEndsWithTheConflicts() {
     int fit = 0;
     for (int i = 0; i < 100; i++) {
