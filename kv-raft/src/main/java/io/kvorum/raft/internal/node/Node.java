@@ -221,8 +221,20 @@ public final class Node<E extends NodeExtension> {
     }
   }
 
+  private abstract class GroupOwner implements ReplicaOwner {
+    @Override
+    public Optional<String> obstacleToWrites() {
+      return seeds.flatMap(SeedDiscovery::obstacleToWrites);
+    }
+
+    @Override
+    public void statusChanged() {
+      callbacks.ifPresent(Callbacks::wake);
+    }
+  }
+
   /* The first group speaks for the node. It is opened before the extension exists. */
-  private final class FirstOwner implements ReplicaOwner {
+  private final class FirstOwner extends GroupOwner {
     @Override
     public TimestampSource timestamps(ReadProto.Scope scope) {
       return extension.timestamps(scope);
@@ -252,22 +264,12 @@ public final class Node<E extends NodeExtension> {
     }
 
     @Override
-    public Optional<String> obstacleToWrites() {
-      return seeds.flatMap(SeedDiscovery::obstacleToWrites);
-    }
-
-    @Override
     public void catalogChanged() {
       extension.catalogChanged();
     }
-
-    @Override
-    public void statusChanged() {
-      callbacks.ifPresent(Callbacks::wake);
-    }
   }
 
-  private final class AdditionalOwner implements ReplicaOwner {
+  private final class AdditionalOwner extends GroupOwner {
     private final String group;
 
     AdditionalOwner(String group) {
@@ -287,16 +289,6 @@ public final class Node<E extends NodeExtension> {
     @Override
     public Optional<String> unready() {
       return watchdog.unready();
-    }
-
-    @Override
-    public Optional<String> obstacleToWrites() {
-      return seeds.flatMap(SeedDiscovery::obstacleToWrites);
-    }
-
-    @Override
-    public void statusChanged() {
-      callbacks.ifPresent(Callbacks::wake);
     }
   }
 }

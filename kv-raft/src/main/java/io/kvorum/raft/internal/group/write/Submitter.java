@@ -13,7 +13,6 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.turns.Arbiter;
-import io.kvorum.raft.internal.group.turns.HotKeys;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -368,11 +367,6 @@ public final class Submitter {
   private Runnable awaitsTurn(long heldBytes) {
     delayed.enter(heldBytes);
     return () -> delayed.leave(heldBytes);
-  }
-
-  /** The contention that this replica has seen as the leader. */
-  public HotKeys hotKeys() {
-    return arbiter.hotKeys();
   }
 
   /** Applies to the writes that this replica proposes as the leader. */

@@ -612,7 +612,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   }
 
   public HotKeys hotKeys() {
-    return writeSide.submitter.hotKeys();
+    return writeSide.submitter.arbiter().hotKeys();
   }
 
   public Watches watches() {
