@@ -210,26 +210,14 @@ public record ListingScan(
   /* The batches double, as far as the entries are small. The reader is pinned. */
   private MatchCursor scans(int firstBatch) {
     return included(
-        MatchCursor.ofBatches(
-            new Supplier<>() {
-              private @Nullable KeyRange rest = keys.range();
-              private int batch = firstBatch;
-
-              @Override
-              public @Nullable List<Match> get() {
-                KeyRange range = rest;
-                if (range == null) {
-                  return null;
-                }
-                List<KeyValue> found = reader.scan(range, reverse, batch);
-                rest =
-                    found.size() < batch
-                        ? null
-                        : Ranges.after(range, found.get(batch - 1).key(), reverse);
-                long longest = found.stream().mapToLong(EntryPages::bytesOf).max().orElse(1);
-                batch = (int) Math.min(Math.min(2L * batch, 4 * BATCH), 1 + BATCH_BYTES / longest);
-                return found.stream().map(Match::of).toList();
-              }
+        MatchCursor.ofScans(
+            keys.range(),
+            reverse,
+            firstBatch,
+            (rest, limit) -> reader.scan(rest, reverse, limit),
+            found -> {
+              long longest = found.stream().mapToLong(EntryPages::bytesOf).max().orElse(1);
+              return Math.min(Math.min(2L * found.size(), 4 * BATCH), 1 + BATCH_BYTES / longest);
             }));
   }
 

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.listing;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.internal.range.Ranges;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The entries that a scan over a listing finds, read as they are asked for. One thread. */
@@ -29,6 +33,40 @@ interface MatchCursor {
       }
       return fetched.poll();
     };
+  }
+
+  /**
+   * The entries of a range, scan by scan. A scan that finds fewer or more than its limit is the
+   * last.
+   *
+   * @param nextLimit given the entries of a scan that was not the last
+   */
+  static MatchCursor ofScans(
+      KeyRange range,
+      boolean reverse,
+      int firstLimit,
+      BiFunction<KeyRange, Integer, List<KeyValue>> scan,
+      ToLongFunction<List<KeyValue>> nextLimit) {
+    return ofBatches(
+        new Supplier<>() {
+          private @Nullable KeyRange rest = range;
+          private int limit = firstLimit;
+
+          @Override
+          public @Nullable List<Match> get() {
+            KeyRange unread = rest;
+            if (unread == null || unread.isEmpty()) {
+              return null;
+            }
+            List<KeyValue> found = scan.apply(unread, limit);
+            rest = null;
+            if (found.size() == limit) {
+              rest = Ranges.after(unread, found.get(limit - 1).key(), reverse);
+              limit = (int) Math.min(nextLimit.applyAsLong(found), Integer.MAX_VALUE);
+            }
+            return found.stream().map(Match::of).toList();
+          }
+        });
   }
 
   default MatchCursor filter(Predicate<Match> test, ReadDeadline time) {

@@ -19,9 +19,9 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Spliterators;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state that a {@link KvListing} reads: that of a store, or of a transaction. */
@@ -208,27 +208,13 @@ public sealed interface RangeReader {
     @Override
     public MatchCursor walk(KeyRange range, boolean reverse) {
       var frozen = transaction.internals().freeze(range, reverse);
-      return MatchCursor.ofBatches(
-          new Supplier<>() {
-            private @Nullable KeyRange rest = range;
-            private int batch = ListingScan.BATCH;
-
-            @Override
-            public @Nullable List<Match> get() {
-              KeyRange unread = rest;
-              if (unread == null || unread.isEmpty()) {
-                return null;
-              }
-              List<KeyValue> whole = frozen.apply(unread);
-              List<KeyValue> found = whole != null ? whole : scan(unread, reverse, batch);
-              rest =
-                  whole != null || found.size() < batch
-                      ? null
-                      : Ranges.after(unread, found.get(batch - 1).key(), reverse);
-              batch = (int) Math.min(8L * batch, Integer.MAX_VALUE);
-              return found.stream().map(Match::of).toList();
-            }
-          });
+      return MatchCursor.ofScans(
+          range,
+          reverse,
+          ListingScan.BATCH,
+          (rest, limit) ->
+              Objects.requireNonNullElseGet(frozen.apply(rest), () -> scan(rest, reverse, limit)),
+          found -> 8L * found.size());
     }
   }
 }
