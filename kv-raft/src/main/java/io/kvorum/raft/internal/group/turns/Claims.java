@@ -7,7 +7,6 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -133,7 +132,9 @@ final class Claims {
       long now = scheduler.nanos();
       Set<ByteString> taken = new HashSet<>();
       for (Claim claim : claims.values()) {
-        if (isFirst(claim.request.keys(), taken) && !claim.isGranted) {
+        boolean isFirst = Collections.disjoint(taken, claim.request.keys());
+        taken.addAll(claim.request.keys());
+        if (isFirst && !claim.isGranted) {
           claim.isGranted = true;
           claim.grantedAt = now;
           // A host that is paused or lost ends no connection, but it has stopped waiting.
@@ -145,11 +146,5 @@ final class Claims {
       }
     }
     granted.forEach(claim -> claim.grant.complete(new PeerAnswer.Done()));
-  }
-
-  private static boolean isFirst(Collection<ByteString> keys, Set<ByteString> ofEarlier) {
-    boolean isFirst = Collections.disjoint(ofEarlier, keys);
-    ofEarlier.addAll(keys);
-    return isFirst;
   }
 }

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * Under heavy load those entries would queue for the processors and the followers' fsyncs. Then the
  * first rule applies again, with one more entry to cover the waiting.
  *
+ * Commands keep their order, except that a transaction may overtake some that would defeat it.
+ *
  * A command is taken into a batch just before the batch is proposed. From then on the command
  * counts as perhaps in the log; if the server refuses the batch at its gate, the command certainly
  * is in no log.
@@ -407,7 +409,7 @@ final class ProposalBatcher {
       long began,
       @Nullable Reply reply,
       @Nullable Throwable error) {
-    Throwable failure = unwrap(error);
+    Throwable failure = error == null ? null : CompletionCause.of(error);
     if (reply != null) {
       EntryTimes times = entry.times(batch.get(0).begun());
       succeeded(began, times);
@@ -439,9 +441,5 @@ final class ProposalBatcher {
       List<Outcome> own = i < outcomes.size() ? outcomes.subList(i, i + 1) : List.of();
       batch.get(i).applied(new Reply(reply.position(), reply.alreadyApplied(), own), times);
     }
-  }
-
-  private static @Nullable Throwable unwrap(@Nullable Throwable error) {
-    return error == null ? null : CompletionCause.of(error);
   }
 }
