@@ -38,8 +38,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What hot rows cost, in runs of bodies, and who gets through. */
@@ -271,6 +273,34 @@ final class ContentionTest {
         .join();
     return IntStream.range(0, stores.size()).map(counts::get).min().orElseThrow()
         / (double) commits;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, 0, 100", "2, 20, 150"})
+  @DisabledIfSystemProperty(named = "kvorum.simulated", matches = "false") // a real host may stall
+  void aClientWithAShortTimeoutCommitsBesideABusyLeader(int callers, int millis, int timeout) {
+    ReplicatedKv leader = cluster.awaitLeader().kv().withTimeout(PATIENCE);
+    try (KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
+      long first = client.kv().transact(tx -> increment(client.kv(), tx, 0));
+      AtomicInteger commits = new AtomicInteger();
+      CompletableFuture<Void> load =
+          untilOver(
+              callers,
+              caller -> {
+                long unused = leader.transact(tx -> increment(leader, tx, millis));
+                commits.incrementAndGet();
+              });
+      awaitMore(commits, 40);
+
+      ReplicatedKv hasty = client.kv().withTimeout(Duration.ofMillis(timeout));
+      for (int call = 0; call < 20; call++) {
+        long unused = hasty.transact(tx -> increment(hasty, tx, millis));
+      }
+      over.set(true);
+      load.join();
+
+      assertThat(accounts(leader, "hot").get(0L)).isEqualTo(first + commits.get() + 20);
+    }
   }
 
   @Test

@@ -123,6 +123,7 @@ public final class CallTurns<S> {
               && run.values().stream().anyMatch(RunKeys::hasAssumed);
       seesTail &= !blamesTail;
       standing = standing.afterLoss(bodyNanos, Arbiter.CLAIM.equals(holder), run.size() > 1);
+      standing = standing.with(deadline.timeoutNanos(), deadline.remainingNanos());
       if (standing.isSlow() || (standing.isStarving() && holder == null && !blamesTail)) {
         priority.change(before -> before.afterLoss(standing.isSlow()));
       }

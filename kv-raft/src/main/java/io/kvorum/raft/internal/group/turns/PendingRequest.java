@@ -65,7 +65,7 @@ public final class PendingRequest {
   long commitTs = NOT_COMMITTED;
   boolean isDoomed;
   int overtaken; // by so many later requests
-  int overtakes; // so many earlier ones
+  @Nullable PendingRequest passed; // the first of the requests that it has overtaken
 
   PendingRequest(RequestName id, TransactionRequest transaction) {
     this.id = id;
@@ -150,14 +150,15 @@ public final class PendingRequest {
     isTaken = true;
   }
 
-  /** Whether it is probably still in the leader's queue, so that another request can pass it. */
+  /** Whether it is probably still in the leader's queue. Before a commit, its keys are locked. */
   boolean mayBeOvertaken() {
-    return !isTaken && index == 0 && commitTs == NOT_COMMITTED && overtaken < MAX_OVERTAKEN;
+    boolean waits = !isTaken && index == 0 && commitTs == NOT_COMMITTED;
+    return waits && id.kind() != Kind.COMMIT && overtaken < MAX_OVERTAKEN;
   }
 
-  /** How many of the requests that wait for an entry are to come behind it, once it is admitted. */
-  public int overtakes() {
-    return overtakes;
+  /** Once it is admitted: the request before which it is to stand in the queue; null if none. */
+  public @Nullable PendingRequest overtakes() {
+    return passed;
   }
 
   /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */

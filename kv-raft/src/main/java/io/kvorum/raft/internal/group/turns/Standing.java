@@ -37,6 +37,15 @@ public record Standing(
     return new Standing(all, wastedNanos + nanos, nanos, toClaim, overGroups);
   }
 
+  /** A call starves early if it has no time for more losses, or to sit out a round of claims. */
+  Standing with(long timeoutNanos, long remainingNanos) {
+    boolean isPressed =
+        remainingNanos < timeoutNanos - timeoutNanos / 8
+            || (metClaim && timeoutNanos < 10 * Turns.OPEN_NANOS);
+    int all = Math.max(losses, isPressed ? STARVING_LOSSES : 0);
+    return new Standing(all, wastedNanos, bodyNanos, metClaim, spansGroups);
+  }
+
   /** Whether it needs the tail, and a turn that holds in its process. */
   boolean keepsLosing() {
     return losses >= LOSSES || isStarving();

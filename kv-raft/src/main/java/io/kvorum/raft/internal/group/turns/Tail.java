@@ -349,7 +349,7 @@ public final class Tail {
       return false;
     }
     passed.forEach(later -> later.overtaken++);
-    request.overtakes = passed.size();
+    request.passed = passed.get(0);
     return true;
   }
 

@@ -102,8 +102,8 @@ final class Attempt implements ProposalBatcher.Proposal {
   }
 
   @Override
-  public int overtakes() {
-    return request == null ? 0 : request.overtakes();
+  public @Nullable PendingRequest request() {
+    return request;
   }
 
   private void refuse(Tail.Refusal refusal) {

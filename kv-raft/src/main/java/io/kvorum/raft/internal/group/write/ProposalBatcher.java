@@ -6,6 +6,7 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.group.turns.PendingRequest;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Pacing;
@@ -13,12 +14,14 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.EntryTimes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.common.collect.Iterables;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -129,9 +132,9 @@ final class ProposalBatcher {
       return null;
     }
 
-    /** After {@link #enter}: how many of the commands that wait are to come behind it. */
-    default int overtakes() {
-      return 0;
+    /** What the tail knows of the command; null if nothing. */
+    default @Nullable PendingRequest request() {
+      return null;
     }
 
     /** When the command was submitted, as System.nanoTime. */
@@ -201,7 +204,7 @@ final class ProposalBatcher {
         } else if (pass.contains(proposal)) {
           passing.add(proposal);
         } else {
-          enqueue(proposal, proposal.overtakes());
+          enqueue(proposal);
           waitingBytes += sizeOf(proposal);
         }
       }
@@ -210,13 +213,17 @@ final class ProposalBatcher {
     refusals.forEach(Runnable::run);
   }
 
-  private void enqueue(Proposal proposal, int overtakes) {
-    Proposal last = overtakes == 0 ? null : waiting.pollLast();
-    if (last == null) {
-      waiting.add(proposal);
-    } else {
-      enqueue(proposal, overtakes - 1);
-      waiting.add(last);
+  private void enqueue(Proposal proposal) {
+    PendingRequest request = proposal.request();
+    PendingRequest passed = request == null ? null : request.overtakes();
+    int place =
+        passed == null ? -1 : Iterables.indexOf(waiting, one -> passed.equals(one.request()));
+    waiting.add(proposal);
+    if (place >= 0) {
+      List<Proposal> all = new ArrayList<>(waiting);
+      Collections.rotate(all.subList(place, all.size()), 1);
+      waiting.clear();
+      waiting.addAll(all);
     }
   }
 

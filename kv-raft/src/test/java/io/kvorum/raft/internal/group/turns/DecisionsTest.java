@@ -58,6 +58,23 @@ final class DecisionsTest {
   }
 
   @Test
+  void aCallStarvesEarlyIfItsTimeIsShort() {
+    Standing turnedAway = Standing.FRESH.afterLoss(0, true, false);
+    long brief = MILLISECONDS.toNanos(400);
+    long ample = SECONDS.toNanos(8);
+
+    assertThat(
+            Stream.of(
+                    lost(0).with(ample, SECONDS.toNanos(7)),
+                    lost(0).with(ample, SECONDS.toNanos(7) - 1),
+                    lost(0).with(brief, brief),
+                    turnedAway.with(brief, brief),
+                    turnedAway.with(ample, ample))
+                .map(Standing::isStarving))
+        .containsExactly(false, true, false, true, false);
+  }
+
+  @Test
   void onlyALongLineOrOneOverGroupsTakesTurnsWithOtherProcesses() {
     Standing turnedAway = Standing.FRESH.afterLoss(0, true, false);
 

@@ -94,14 +94,16 @@ final class TailTest {
   void aReaderGoesBeforeWritersThatStillWaitForAnEntry() {
     PendingRequest first = parse(put(A, 1));
     assertThat(tail.enter(first, true)).isNull();
-    assertThat(admits(put(A, 2, write(A, 1)))).isTrue();
+    PendingRequest second = parse(put(A, 2, write(A, 1)));
+    assertThat(tail.enter(second, true)).isNull();
     PendingRequest ofTheSnapshot = reads(A, write(B, 1));
     PendingRequest ofTheFirst = parse(put(new byte[] {'c'}, 1, write(A, 1)));
 
     assertThat(tail.enter(ofTheSnapshot, true)).isNull();
     assertThat(tail.enter(ofTheFirst, true)).isNull();
 
-    assertThat(List.of(ofTheSnapshot.overtakes(), ofTheFirst.overtakes())).containsExactly(2, 1);
+    assertThat(ofTheSnapshot.overtakes()).isSameAs(first);
+    assertThat(ofTheFirst.overtakes()).isSameAs(second);
     assertThat(seen(A)).isEqualTo(write(A, 2));
     first.taken();
     assertThat(tail.enter(reads(A, write(new byte[] {'d'}, 1)), true)).isNotNull();
@@ -234,6 +236,7 @@ final class TailTest {
 
     assertThat(admits(new Request.Commit(id))).isTrue();
     assertThat(seen(A)).isEqualTo(write(A, 1));
+    assertThat(tail.enter(reads(A, write(B, 1)), true)).as("before it, A is locked").isNotNull();
   }
 
   @Test
