@@ -65,7 +65,7 @@ public final class PendingRequest {
   long commitTs = NOT_COMMITTED;
   boolean isDoomed;
   int overtaken; // by so many later requests
-  @Nullable PendingRequest passed; // the first of the requests that it has overtaken
+  @Nullable RequestName passed; // the first of the requests that it has overtaken
 
   PendingRequest(RequestName id, TransactionRequest transaction) {
     this.id = id;
@@ -156,9 +156,14 @@ public final class PendingRequest {
     return waits && id.kind() != Kind.COMMIT && overtaken < MAX_OVERTAKEN;
   }
 
-  /** Once it is admitted: the request before which it is to stand in the queue; null if none. */
-  public @Nullable PendingRequest overtakes() {
-    return passed;
+  /** Once it is admitted: whether it is to stand before an earlier request in the queue. */
+  public boolean overtakes() {
+    return passed != null;
+  }
+
+  /** Whether that is this one. */
+  public boolean overtakes(@Nullable PendingRequest earlier) {
+    return earlier != null && earlier.id.equals(passed);
   }
 
   /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */

@@ -349,7 +349,7 @@ public final class Tail {
       return false;
     }
     passed.forEach(later -> later.overtaken++);
-    request.passed = passed.get(0);
+    request.passed = passed.get(0).id;
     return true;
   }
 

@@ -215,9 +215,10 @@ final class ProposalBatcher {
 
   private void enqueue(Proposal proposal) {
     PendingRequest request = proposal.request();
-    PendingRequest passed = request == null ? null : request.overtakes();
     int place =
-        passed == null ? -1 : Iterables.indexOf(waiting, one -> passed.equals(one.request()));
+        request != null && request.overtakes()
+            ? Iterables.indexOf(waiting, one -> request.overtakes(one.request()))
+            : -1;
     waiting.add(proposal);
     if (place >= 0) {
       List<Proposal> all = new ArrayList<>(waiting);

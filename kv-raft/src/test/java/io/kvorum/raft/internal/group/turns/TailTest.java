@@ -102,8 +102,8 @@ final class TailTest {
     assertThat(tail.enter(ofTheSnapshot, true)).isNull();
     assertThat(tail.enter(ofTheFirst, true)).isNull();
 
-    assertThat(ofTheSnapshot.overtakes()).isSameAs(first);
-    assertThat(ofTheFirst.overtakes()).isSameAs(second);
+    assertThat(ofTheSnapshot.overtakes(first)).isTrue();
+    assertThat(ofTheFirst.overtakes(second)).isTrue();
     assertThat(seen(A)).isEqualTo(write(A, 2));
     first.taken();
     assertThat(tail.enter(reads(A, write(new byte[] {'d'}, 1)), true)).isNotNull();
