@@ -3,6 +3,7 @@ package io.kvorum.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.Counter;
@@ -16,6 +17,7 @@ import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.simulation.Simulated;
+import io.kvorum.testkit.simulation.TestWorld;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +40,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -277,8 +278,8 @@ final class ContentionTest {
 
   @ParameterizedTest
   @CsvSource({"4, 0, 100", "2, 20, 150"})
-  @DisabledIfSystemProperty(named = "kvorum.simulated", matches = "false") // a real host may stall
   void aClientWithAShortTimeoutCommitsBesideABusyLeader(int callers, int millis, int timeout) {
+    assumeTrue(TestWorld.isSimulated(), "a real host may stall for longer than the timeout");
     ReplicatedKv leader = cluster.awaitLeader().kv().withTimeout(PATIENCE);
     try (KvorumClient client = KvorumClient.builder().seeds(cluster.address("n1")).start()) {
       long first = client.kv().transact(tx -> increment(client.kv(), tx, 0));

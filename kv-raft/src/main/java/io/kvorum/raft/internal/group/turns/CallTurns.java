@@ -124,6 +124,7 @@ public final class CallTurns<S> {
       seesTail &= !blamesTail;
       standing = standing.afterLoss(bodyNanos, Arbiter.CLAIM.equals(holder), run.size() > 1);
       standing = standing.with(deadline.timeoutNanos(), deadline.remainingNanos());
+      standing = scansOf(key, run.values()).isEmpty() ? standing : standing.inScan();
       if (standing.isSlow() || (standing.isStarving() && holder == null && !blamesTail)) {
         priority.change(before -> before.afterLoss(standing.isSlow()));
       }
@@ -191,15 +192,16 @@ public final class CallTurns<S> {
     return starts.groupOf(key);
   }
 
+  private static List<KeyRange> scansOf(byte[] key, Collection<? extends RunKeys> parts) {
+    return parts.stream()
+        .flatMap(part -> part.scans().stream())
+        .filter(scan -> scan.contains(key))
+        .toList();
+  }
+
   private List<ByteString> keysAfter(byte[] key, Collection<? extends RunKeys> parts) {
     Set<ByteString> keys = new LinkedHashSet<>();
-    for (RunKeys part : parts) {
-      for (KeyRange scan : part.scans()) {
-        if (scan.contains(key)) {
-          keys.add(ByteString.copyFrom(Turns.startOf(scan)));
-        }
-      }
-    }
+    scansOf(key, parts).forEach(scan -> keys.add(ByteString.copyFrom(Turns.startOf(scan))));
     keys.add(ByteString.copyFrom(key));
     keys.addAll(lostOn);
     lostOn = keys.stream().limit(MAX_KEYS / 2).toList();

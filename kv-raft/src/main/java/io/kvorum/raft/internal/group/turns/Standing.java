@@ -11,11 +11,17 @@ import java.util.concurrent.TimeUnit;
  * @param bodyNanos the time of the last of them
  * @param metClaim whether the claim of another process has refused the last of them
  * @param spansGroups whether its runs take locks, which the tail cannot see through
+ * @param scans whether it has lost within a scanned range, where it cannot assume a pending write
  */
 public record Standing(
-    int losses, long wastedNanos, long bodyNanos, boolean metClaim, boolean spansGroups) {
+    int losses,
+    long wastedNanos,
+    long bodyNanos,
+    boolean metClaim,
+    boolean spansGroups,
+    boolean scans) {
 
-  public static final Standing FRESH = new Standing(0, 0, 0, false, false);
+  public static final Standing FRESH = new Standing(0, 0, 0, false, false, false);
 
   /** A quick body probably wins one of so many runs, at no cost to other calls. */
   private static final int LOSSES = 3;
@@ -34,7 +40,7 @@ public record Standing(
   /** After one more lost run. Who meets two claims in a row will find no gap between them. */
   public Standing afterLoss(long nanos, boolean toClaim, boolean overGroups) {
     int all = Math.max(losses + 1, toClaim && metClaim ? STARVING_LOSSES : 0);
-    return new Standing(all, wastedNanos + nanos, nanos, toClaim, overGroups);
+    return new Standing(all, wastedNanos + nanos, nanos, toClaim, overGroups, scans);
   }
 
   /** A call starves early if it has no time for more losses, or to sit out a round of claims. */
@@ -43,7 +49,11 @@ public record Standing(
         remainingNanos < timeoutNanos - timeoutNanos / 8
             || (metClaim && timeoutNanos < 10 * Turns.OPEN_NANOS);
     int all = Math.max(losses, isPressed ? STARVING_LOSSES : 0);
-    return new Standing(all, wastedNanos, bodyNanos, metClaim, spansGroups);
+    return new Standing(all, wastedNanos, bodyNanos, metClaim, spansGroups, scans);
+  }
+
+  Standing inScan() {
+    return new Standing(losses, wastedNanos, bodyNanos, metClaim, spansGroups, true);
   }
 
   /** Whether it needs the tail, and a turn that holds in its process. */
@@ -53,7 +63,7 @@ public record Standing(
 
   /** Whether it needs a claim, which holds up all other processes. */
   boolean isStarving() {
-    return losses >= STARVING_LOSSES || wastedNanos >= WASTED_NANOS;
+    return losses >= (scans ? LOSSES : STARVING_LOSSES) || wastedNanos >= WASTED_NANOS;
   }
 
   /** Whether its turn holds against the first runs of its own process. */
@@ -63,10 +73,12 @@ public record Standing(
 
   /**
    * Whether all calls of a line had better take turns with other processes. A call that loses in a
-   * turn that holds has met one. For a short line, lost runs cost less than claims.
+   * turn that holds has met one. For a short line, lost runs cost less than claims, if the tail
+   * helps them.
    */
   boolean shares(int callsInLine) {
-    return spansGroups || (callsInLine >= BACKLOG && (metClaim || losses > LOSSES || isStarving()));
+    boolean meetsOthers = metClaim || losses > LOSSES || isStarving();
+    return spansGroups || (meetsOthers && (scans || callsInLine >= BACKLOG));
   }
 
   /** Whether it has time for so few runs that it must reserve at once. */

@@ -75,13 +75,15 @@ final class DecisionsTest {
   }
 
   @Test
-  void onlyALongLineOrOneOverGroupsTakesTurnsWithOtherProcesses() {
+  void onlyALongLineOrOneThatTheTailCannotHelpTakesTurnsWithOtherProcesses() {
     Standing turnedAway = Standing.FRESH.afterLoss(0, true, false);
 
     assertThat(List.of(turnedAway.shares(3), turnedAway.shares(4))).containsExactly(false, true);
     assertThat(List.of(lostTimes(3).shares(9), lostTimes(4).shares(9)))
         .containsExactly(false, true);
     assertThat(Standing.FRESH.afterLoss(0, false, true).shares(1)).isTrue();
+    assertThat(Stream.of(lostTimes(2), lostTimes(3), turnedAway).map(one -> one.inScan().shares(1)))
+        .containsExactly(false, true, true);
   }
 
   @Test
