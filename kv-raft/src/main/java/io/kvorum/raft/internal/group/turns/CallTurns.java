@@ -123,7 +123,7 @@ public final class CallTurns<S> {
               && run.values().stream().anyMatch(RunKeys::hasAssumed);
       seesTail &= !blamesTail;
       standing = standing.afterLoss(bodyNanos, Arbiter.CLAIM.equals(holder), run.size() > 1);
-      standing = standing.with(deadline.timeoutNanos(), deadline.remainingNanos());
+      standing = standing.withTimeLeft(deadline.timeoutNanos(), deadline.remainingNanos());
       standing = scansOf(key, run.values()).isEmpty() ? standing : standing.inScan();
       if (standing.isSlow() || (standing.isStarving() && holder == null && !blamesTail)) {
         priority.change(before -> before.afterLoss(standing.isSlow()));

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
  * @param metClaim whether the claim of another process has refused the last of them
  * @param spansGroups whether its runs take locks, which the tail cannot see through
  * @param scans whether it has lost within a scanned range, where it cannot assume a pending write
+ * @param isPressed whether it starves regardless of its losses
  */
 public record Standing(
     int losses,
@@ -19,9 +20,10 @@ public record Standing(
     long bodyNanos,
     boolean metClaim,
     boolean spansGroups,
-    boolean scans) {
+    boolean scans,
+    boolean isPressed) {
 
-  public static final Standing FRESH = new Standing(0, 0, 0, false, false, false);
+  public static final Standing FRESH = new Standing(0, 0, 0, false, false, false, false);
 
   /** A quick body probably wins one of so many runs, at no cost to other calls. */
   private static final int LOSSES = 3;
@@ -39,21 +41,22 @@ public record Standing(
 
   /** After one more lost run. Who meets two claims in a row will find no gap between them. */
   public Standing afterLoss(long nanos, boolean toClaim, boolean overGroups) {
-    int all = Math.max(losses + 1, toClaim && metClaim ? STARVING_LOSSES : 0);
-    return new Standing(all, wastedNanos + nanos, nanos, toClaim, overGroups, scans);
+    boolean pressed = isPressed || (toClaim && metClaim);
+    return new Standing(
+        losses + 1, wastedNanos + nanos, nanos, toClaim, overGroups, scans, pressed);
   }
 
   /** A call starves early if it has no time for more losses, or to sit out a round of claims. */
-  Standing with(long timeoutNanos, long remainingNanos) {
-    boolean isPressed =
-        remainingNanos < timeoutNanos - timeoutNanos / 8
+  Standing withTimeLeft(long timeoutNanos, long remainingNanos) {
+    boolean pressed =
+        isPressed
+            || remainingNanos < timeoutNanos - timeoutNanos / 8
             || (metClaim && timeoutNanos < 10 * Turns.OPEN_NANOS);
-    int all = Math.max(losses, isPressed ? STARVING_LOSSES : 0);
-    return new Standing(all, wastedNanos, bodyNanos, metClaim, spansGroups, scans);
+    return new Standing(losses, wastedNanos, bodyNanos, metClaim, spansGroups, scans, pressed);
   }
 
   Standing inScan() {
-    return new Standing(losses, wastedNanos, bodyNanos, metClaim, spansGroups, true);
+    return new Standing(losses, wastedNanos, bodyNanos, metClaim, spansGroups, true, isPressed);
   }
 
   /** Whether it needs the tail, and a turn that holds in its process. */
@@ -63,7 +66,7 @@ public record Standing(
 
   /** Whether it needs a claim, which holds up all other processes. */
   boolean isStarving() {
-    return losses >= (scans ? LOSSES : STARVING_LOSSES) || wastedNanos >= WASTED_NANOS;
+    return isPressed || losses >= (scans ? LOSSES : STARVING_LOSSES) || wastedNanos >= WASTED_NANOS;
   }
 
   /** Whether its turn holds against the first runs of its own process. */

@@ -38,9 +38,10 @@ import org.jspecify.annotations.Nullable;
  * caller finds its writes in the tail.
  *
  * Other processes are kept out by a claim at the leader. One claim serves all calls whose keys are
- * connected, because each claim costs a round trip and a commit. Where processes compete, a long line is
- * shared: its keys are then written only under an open claim, with or without a turn. A short line
- * that has met a claim only waits for its end. If it claimed in return, claims would never stop.
+ * connected, because each claim costs a round trip and a commit. Where processes compete, a line may
+ * be shared (Standing.shares): its keys are then written only under an open claim, with or without a
+ * turn. Any other line that has met a claim only waits for its end. If it claimed in return, claims
+ * would never stop.
  */
 
 /**

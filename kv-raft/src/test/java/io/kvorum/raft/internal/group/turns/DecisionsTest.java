@@ -65,11 +65,11 @@ final class DecisionsTest {
 
     assertThat(
             Stream.of(
-                    lost(0).with(ample, SECONDS.toNanos(7)),
-                    lost(0).with(ample, SECONDS.toNanos(7) - 1),
-                    lost(0).with(brief, brief),
-                    turnedAway.with(brief, brief),
-                    turnedAway.with(ample, ample))
+                    lost(0).withTimeLeft(ample, SECONDS.toNanos(7)),
+                    lost(0).withTimeLeft(ample, SECONDS.toNanos(7) - 1),
+                    lost(0).withTimeLeft(brief, brief),
+                    turnedAway.withTimeLeft(brief, brief),
+                    turnedAway.withTimeLeft(ample, ample))
                 .map(Standing::isStarving))
         .containsExactly(false, true, false, true, false);
   }
