@@ -13,9 +13,6 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.turns.PendingRequest;
-import io.kvorum.raft.internal.group.turns.Predicted;
-import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.EntryTimes;
@@ -106,33 +103,6 @@ class ProposalBatcherTest {
     assertThat(callers.get(4).answers).containsExactly("applied 4");
     callers(1);
     assertThat(proposed).extracting(Proposed::requests).containsExactly(5, 1);
-  }
-
-  @Test
-  void aReaderStandsBeforeTheWriterThatItOvertakesWhateverWaitsBetweenThem() {
-    Tail tail = new Tail(clock.scheduler());
-    callers(3);
-    Caller writer = predicted(Predicted.admit(tail, 1, "a", "a"));
-    Caller between = callers(1).get(0);
-    Caller reader = predicted(Predicted.admit(tail, 2, "a", "b"));
-    apply(0);
-    apply(2);
-
-    assertThat(List.of(reader, writer, between))
-        .flatExtracting(caller -> caller.answers)
-        .containsExactly("applied 201", "applied 202", "applied 203");
-  }
-
-  private Caller predicted(PendingRequest request) {
-    Caller caller =
-        new Caller(1) {
-          @Override
-          public PendingRequest request() {
-            return request;
-          }
-        };
-    groups.add(caller);
-    return caller;
   }
 
   @Test

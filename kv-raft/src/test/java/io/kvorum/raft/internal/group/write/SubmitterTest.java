@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.ConflictKind;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
@@ -15,6 +16,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
@@ -29,11 +31,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Urgent and delayed commands at a replica that follows n2, and whose disk is low. */
+/** Commands at a replica that follows n2, and whose disk is low, unless a test says otherwise. */
 final class SubmitterTest {
 
   private static final ByteString URGENT = Commands.of(new Request.Clock(7));
@@ -41,13 +44,17 @@ final class SubmitterTest {
   private final Scheduler scheduler = new ManualClock().scheduler();
   private final List<String> asked = new ArrayList<>();
   private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
+  private final List<Proposed> proposed = new ArrayList<>();
   private final Submitter submitter = withFreeBytes(1);
 
   private Runnable atLookupOfLeader = () -> {};
+  private boolean leads;
+
+  private record Proposed(ProposalGate entry, CompletableFuture<Reply> reply) {}
 
   private Submitter withFreeBytes(long free) {
     return new Submitter(
-        new Following(),
+        new Route(),
         scheduler,
         new ReserveGate(new DiskReserve("n1", 2, () -> free, scheduler), keys -> 0),
         new WriteBudget(10, 1_000),
@@ -123,11 +130,52 @@ final class SubmitterTest {
     assertThat(roomy.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
   }
 
+  @Test
+  void atTheLeaderAReaderOvertakesAWriterUntilThatIsInAnEntry() {
+    leads = true;
+    Submitter leader = withFreeBytes(1L << 40);
+    Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
+    leader.arbiter().tail().followsLog();
+    leader.arbiter().tail().carriedOut(1, List.of(transaction("aa")), List.of(conflict));
+    run(leader, "xx");
+    apply(0); // opens the session
+
+    // Two entries are under way, so the last three wait.
+    Stream.of("yy", "aa", "mm", "ab").forEach(keys -> run(leader, keys));
+    apply(1);
+
+    assertThat(Commands.decode(proposed.get(3).entry().getContent()).requests())
+        .map(request -> (Request.OnePhase) ((Request.Once) request).request())
+        .map(run -> (char) run.transaction().mutations().get(0).key()[0])
+        .containsExactly('b', 'a', 'm');
+    assertThat(run(leader, "ac").reply())
+        .isCompletedWithValueMatching(reply -> reply.outcomes().get(0) instanceof Outcome.Conflict);
+  }
+
+  private void apply(int entry) {
+    Reply reply =
+        new Reply(new LogPosition(1, 2 + entry), false, List.of(new Outcome.Committed(7)));
+    proposed.get(entry).entry().pass();
+    proposed.get(entry).reply().complete(reply);
+  }
+
+  private PendingWrite run(Submitter at, String keys) {
+    return at.write(Commands.request(transaction(keys)), Submitter.Condition.NONE, deadline());
+  }
+
+  /* It reads the key of the first letter, and deletes that of the second. */
+  private static Request transaction(String keys) {
+    Mutation write = Mutation.delete(new byte[] {(byte) keys.charAt(1)});
+    byte[] read = {(byte) keys.charAt(0)};
+    return new Request.OnePhase(
+        new TransactionRequest(1, List.of(write), List.of(read), List.of()));
+  }
+
   private Deadline deadline() {
     return scheduler.deadline(Duration.ofMinutes(1));
   }
 
-  private final class Following implements LeaderRoute {
+  private final class Route implements LeaderRoute {
 
     @Override
     public String self() {
@@ -137,17 +185,20 @@ final class SubmitterTest {
     @Override
     public Optional<String> leader() {
       atLookupOfLeader.run();
-      return Optional.of("n2");
+      return Optional.of(leads ? "n1" : "n2");
     }
 
     @Override
     public boolean isElected() {
-      return false;
+      return leads;
     }
 
     @Override
     public CompletableFuture<Reply> propose(ProposalGate command) {
-      throw new AssertionError("only the leader proposes");
+      assertThat(leads).as("only the leader proposes").isTrue();
+      CompletableFuture<Reply> reply = new CompletableFuture<>();
+      proposed.add(new Proposed(command, reply));
+      return reply;
     }
 
     @Override
