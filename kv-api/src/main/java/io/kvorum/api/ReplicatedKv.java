@@ -51,7 +51,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Threads.</b> All methods may be called from any thread. The documentation of {@linkplain
  * io.kvorum.api this package} covers interrupts, a close during a call, and the common pool.
- * Methods whose name ends in {@code Async} do not block. Their futures complete with the same
+ * Methods whose name ends in {@code Async} do not block. Calls that are under way at the same time
+ * take effect in any order, even if one thread began them. Their futures complete with the same
  * exceptions. An error that is known at once, such as a bad argument or an overload, may be thrown
  * by the call itself. Dependent actions run on threads of the library, unless the caller names an
  * executor. These actions may wait for other calls; the library then starts more threads, up to
