@@ -228,16 +228,22 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     return changeEach(entry -> filter.test(entry) && map.removeIfUnchanged(entry));
   }
 
-  private final class Keys extends AbstractSet<K> {
-    @Override
-    public Iterator<K> iterator() {
-      return new Walk<>(Entry::getKey);
+  /** A set with one item for each entry. */
+  private abstract class SetView<T> extends AbstractSet<T> {
+    private final Function<KvEntry<K, V>, T> itemOf;
+
+    SetView(Function<KvEntry<K, V>, T> itemOf) {
+      this.itemOf = itemOf;
     }
 
     @Override
-    public Spliterator<K> spliterator() {
-      return new Items<>(
-          map.entries().stream().spliterator(), Entry::getKey, KIND | Spliterator.DISTINCT);
+    public Iterator<T> iterator() {
+      return new Walk<>(itemOf);
+    }
+
+    @Override
+    public Spliterator<T> spliterator() {
+      return new Items<>(map.entries().stream().spliterator(), itemOf, KIND | Spliterator.DISTINCT);
     }
 
     @Override
@@ -248,6 +254,17 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     @Override
     public boolean isEmpty() {
       return ConcurrentKvMap.this.isEmpty();
+    }
+
+    @Override
+    public void clear() {
+      ConcurrentKvMap.this.clear();
+    }
+  }
+
+  private final class Keys extends SetView<K> {
+    Keys() {
+      super(Entry::getKey);
     }
 
     @Override
@@ -266,11 +283,6 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
             }
             return isPresent;
           });
-    }
-
-    @Override
-    public void clear() {
-      ConcurrentKvMap.this.clear();
     }
   }
 
@@ -344,26 +356,9 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     }
   }
 
-  private final class Entries extends AbstractSet<Entry<K, V>> {
-    @Override
-    public Iterator<Entry<K, V>> iterator() {
-      return new Walk<>(WritingEntry::new);
-    }
-
-    @Override
-    public Spliterator<Entry<K, V>> spliterator() {
-      return new Items<>(
-          map.entries().stream().spliterator(), WritingEntry::new, KIND | Spliterator.DISTINCT);
-    }
-
-    @Override
-    public int size() {
-      return ConcurrentKvMap.this.size();
-    }
-
-    @Override
-    public boolean isEmpty() {
-      return ConcurrentKvMap.this.isEmpty();
+  private final class Entries extends SetView<Entry<K, V>> {
+    Entries() {
+      super(entry -> ConcurrentKvMap.this.new WritingEntry(entry));
     }
 
     @Override
@@ -416,11 +411,6 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     public boolean removeIf(Predicate<? super Entry<K, V>> filter) {
       Objects.requireNonNull(filter);
       return removeEntriesIf(entry -> filter.test(new WritingEntry(entry)));
-    }
-
-    @Override
-    public void clear() {
-      ConcurrentKvMap.this.clear();
     }
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.range.ForwardingCursor;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -109,7 +110,7 @@ public final class PlainWrites {
     }
   }
 
-  private final class LatestCursor implements MvccCursor {
+  private final class LatestCursor extends ForwardingCursor {
 
     private final MvccCursor cursor;
     private final KeyRange range;
@@ -117,6 +118,11 @@ public final class PlainWrites {
     LatestCursor(MvccCursor cursor, KeyRange range) {
       this.cursor = cursor;
       this.range = range;
+    }
+
+    @Override
+    protected MvccCursor source() {
+      return cursor;
     }
 
     @Override
@@ -142,31 +148,6 @@ public final class PlainWrites {
     @Override
     public long readTimestamp() {
       return cursor.readTimestamp();
-    }
-
-    @Override
-    public byte[] key() {
-      return cursor.key();
-    }
-
-    @Override
-    public byte[] value() {
-      return cursor.value();
-    }
-
-    @Override
-    public boolean isLarge() {
-      return cursor.isLarge();
-    }
-
-    @Override
-    public long valueLength() {
-      return cursor.valueLength();
-    }
-
-    @Override
-    public long expireAt() {
-      return cursor.expireAt();
     }
   }
 }

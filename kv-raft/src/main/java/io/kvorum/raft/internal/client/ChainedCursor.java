@@ -2,13 +2,13 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.range.FetchingCursor;
+import io.kvorum.api.internal.range.ForwardingCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
 /** Walks over the parts of a range, one after the other, each in its group. */
-final class ChainedCursor implements MvccCursor, FetchingCursor {
+final class ChainedCursor extends ForwardingCursor {
 
   private final long ts;
 
@@ -36,7 +36,7 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
 
   @Override
   public boolean next() {
-    while (!open().next()) {
+    while (!source().next()) {
       if (current == cursors.size() - 1) {
         return false;
       }
@@ -46,11 +46,7 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
   }
 
   @Override
-  public boolean hasFetchedMore() {
-    return FetchingCursor.hasFetchedMore(open());
-  }
-
-  private MvccCursor open() {
+  protected MvccCursor source() {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
     }
@@ -60,36 +56,6 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
   @Override
   public long readTimestamp() {
     return ts;
-  }
-
-  @Override
-  public byte[] key() {
-    return open().key();
-  }
-
-  @Override
-  public byte[] value() {
-    return open().value();
-  }
-
-  @Override
-  public boolean isLarge() {
-    return open().isLarge();
-  }
-
-  @Override
-  public long valueLength() {
-    return open().valueLength();
-  }
-
-  @Override
-  public long commitTs() {
-    return open().commitTs();
-  }
-
-  @Override
-  public long expireAt() {
-    return open().expireAt();
   }
 
   @Override

@@ -83,19 +83,15 @@ public final class RowWrite {
 
   private void write(
       @Nullable Map<String, Object> old, Map<String, Object> tree, byte[] value, Expiry expiry) {
+    withTwin(tree, expiry, () -> writeAlone(old, tree, value, expiry));
+  }
+
+  /* Makes a change, and during a migration that of the row's twin too. A null tree is a removal. */
+  private void withTwin(@Nullable Map<String, Object> tree, Expiry expiry, Runnable change) {
     if (migration == null) {
-      writeAlone(old, tree, value, expiry);
+      change.run();
     } else {
-      table
-          .twinsIn(migration)
-          .write(
-              tx,
-              migration,
-              primaryKey,
-              stored,
-              tree,
-              expiry,
-              () -> writeAlone(old, tree, value, expiry));
+      table.twinsIn(migration).write(tx, migration, primaryKey, stored, tree, expiry, change);
     }
   }
 
@@ -172,20 +168,8 @@ public final class RowWrite {
   }
 
   List<byte[]> remove(Function<byte[], Map<String, Object>> parser) {
-    if (migration == null) {
-      return removeAlone(parser);
-    }
     List<byte[]> keys = new ArrayList<>();
-    table
-        .twinsIn(migration)
-        .write(
-            tx,
-            migration,
-            primaryKey,
-            stored,
-            null,
-            Expiry.KEPT,
-            () -> keys.addAll(removeAlone(parser)));
+    withTwin(null, Expiry.KEPT, () -> keys.addAll(removeAlone(parser)));
     return keys;
   }
 

@@ -2,11 +2,23 @@
 package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.range.FetchingCursor;
+import io.kvorum.api.internal.range.ForwardingCursor;
 
 /** A cursor that a body has opened through the store, see {@link StoreReads}. */
-record CheckedCursor(MvccCursor cursor, StoreReads.Scan scan)
-    implements MvccCursor, FetchingCursor {
+final class CheckedCursor extends ForwardingCursor {
+
+  private final MvccCursor cursor;
+  private final StoreReads.Scan scan;
+
+  CheckedCursor(MvccCursor cursor, StoreReads.Scan scan) {
+    this.cursor = cursor;
+    this.scan = scan;
+  }
+
+  @Override
+  protected MvccCursor source() {
+    return cursor;
+  }
 
   @Override
   public boolean next() {
@@ -22,41 +34,6 @@ record CheckedCursor(MvccCursor cursor, StoreReads.Scan scan)
   @Override
   public long readTimestamp() {
     return scan.continuesAt(cursor.readTimestamp());
-  }
-
-  @Override
-  public boolean hasFetchedMore() {
-    return FetchingCursor.hasFetchedMore(cursor);
-  }
-
-  @Override
-  public byte[] key() {
-    return cursor.key();
-  }
-
-  @Override
-  public byte[] value() {
-    return cursor.value();
-  }
-
-  @Override
-  public boolean isLarge() {
-    return cursor.isLarge();
-  }
-
-  @Override
-  public long valueLength() {
-    return cursor.valueLength();
-  }
-
-  @Override
-  public long commitTs() {
-    return cursor.commitTs();
-  }
-
-  @Override
-  public long expireAt() {
-    return cursor.expireAt();
   }
 
   @Override
