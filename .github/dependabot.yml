@@ -14,11 +14,6 @@ updates:
         versions: ['>=6']
       - dependency-name: 'org.junit.*:*'
         versions: ['>=6']
-      # Later ones do not run on JDK 17.
-      - dependency-name: 'com.google.errorprone:*'
-        versions: ['>=2.43']
-      - dependency-name: 'com.google.googlejavaformat:*'
-        versions: ['>=1.29']
       # A new minor line of Ratis or RocksDB is measured and crash-tested before it comes in.
       - dependency-name: 'org.apache.ratis:*'
         update-types: ['version-update:semver-major', 'version-update:semver-minor']

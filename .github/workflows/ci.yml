@@ -17,21 +17,19 @@ jobs:
   verify:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        # The oldest JDK that Kvorum runs on, and the newest with long-term support.
-        java: ['17', '25']
-    name: JDK ${{ matrix.java }}
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the previous release is built from the history
+      - uses: ./.github/actions/maven
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: '25'
           cache: maven
+      - uses: actions/setup-node@v4
+        with:
+          node-version: '26'
       - uses: mamba-org/setup-micromamba@v2 # for .ci/tools
       - name: Build, test, smoke
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/run
@@ -42,7 +40,7 @@ jobs:
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: reports-jdk-${{ matrix.java }}
+          name: reports
           path: |
             **/target/surefire-reports/
             target/ci/
@@ -62,10 +60,11 @@ jobs:
         shell: bash
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/maven
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
           cache: maven
       - name: The demo
         run: ./kv demo

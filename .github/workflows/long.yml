@@ -36,10 +36,11 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the previous release is built from the history
+      - uses: ./.github/actions/maven
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
           cache: maven
       - uses: mamba-org/setup-micromamba@v2 # for .ci/tools
       - name: Test

@@ -8,7 +8,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
 
@@ -19,7 +19,7 @@
   <description>Tests the code and the statements of the guide's page on Kotlin.</description>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
   </properties>

@@ -1,5 +1,5 @@
 # From the root folder: docker build -f samples/kubernetes/Dockerfile -t notes:1 .
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 COPY samples/spring-boot/target/notes-1.jar /app/notes-1.jar
 COPY kv-cli/target/kv.jar /app/kv.jar
 COPY samples/kubernetes/archive.sh /app/archive.sh

@@ -8,7 +8,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
 
@@ -18,7 +18,7 @@
   <name>Tests of the Kubernetes sample</name>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
     <!-- These take minutes: -Pnightly runs them too. -->
     <excludedGroups>nightly</excludedGroups>

@@ -8,7 +8,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
 
@@ -19,7 +19,7 @@
   <description>A web service whose replicas share one store, without a database server.</description>
 
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
     <shedlock.version>7.12.0</shedlock.version>
     <!-- The drill takes minutes: -Pnightly runs it too. -->
@@ -106,7 +106,7 @@
         <configuration>
           <archive>
             <manifestEntries>
-              <!-- RocksDB is native code: JDK 24 and later warn without this. -->
+              <!-- RocksDB is native code: the JVM warns without this. -->
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>

@@ -31,13 +31,12 @@ public final class ShortTimeout {
   /** The first failure of the call that came far enough, or the last one. Each call must fail. */
   public static Throwable failure(Consumer<Duration> call, Predicate<Throwable> cameFarEnough) {
     AtomicReference<Throwable> last = new AtomicReference<>();
-    untilEnough(
-        timeout -> {
-          Throwable thrown = catchThrowable(() -> call.accept(timeout));
-          assertThat(thrown).as("the failure of a call with a timeout of %s", timeout).isNotNull();
-          last.set(thrown);
-          return cameFarEnough.test(thrown) || timeout.multipliedBy(2).compareTo(LONGEST) >= 0;
-        });
+    untilEnough(timeout -> {
+      Throwable thrown = catchThrowable(() -> call.accept(timeout));
+      assertThat(thrown).as("the failure of a call with a timeout of %s", timeout).isNotNull();
+      last.set(thrown);
+      return cameFarEnough.test(thrown) || timeout.multipliedBy(2).compareTo(LONGEST) >= 0;
+    });
     return requireNonNull(last.get());
   }
 

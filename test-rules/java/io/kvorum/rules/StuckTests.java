@@ -48,13 +48,12 @@ public final class StuckTests implements BeforeEachCallback {
   private static void halt(String test) {
     StringBuilder text = new StringBuilder();
     Thread.getAllStackTraces()
-        .forEach(
-            (thread, stack) -> {
-              text.append(thread.getName()).append('\n');
-              for (StackTraceElement frame : stack) {
-                text.append("\tat ").append(frame).append('\n');
-              }
-            });
+        .forEach((thread, stack) -> {
+          text.append(thread.getName()).append('\n');
+          for (StackTraceElement frame : stack) {
+            text.append("\tat ").append(frame).append('\n');
+          }
+        });
     System.err.println(text.append("This test does not end: ").append(test));
     System.err.flush();
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);

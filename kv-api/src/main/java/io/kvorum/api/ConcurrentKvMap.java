@@ -92,22 +92,20 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   public @Nullable V put(K key, V value) {
     Objects.requireNonNull(key);
     Objects.requireNonNull(value);
-    return map.transact(
-        tx -> {
-          V before = tx.get(key);
-          tx.put(key, value);
-          return before;
-        });
+    return map.transact(tx -> {
+      V before = tx.get(key);
+      tx.put(key, value);
+      return before;
+    });
   }
 
   @Override
   public void putAll(Map<? extends K, ? extends V> entries) {
-    entries.forEach(
-        (key, value) -> {
-          Objects.requireNonNull(key);
-          Objects.requireNonNull(value);
-        });
-    Commit unused = map.putAll(entries);
+    entries.forEach((key, value) -> {
+      Objects.requireNonNull(key);
+      Objects.requireNonNull(value);
+    });
+    var _ = map.putAll(entries);
   }
 
   @Override
@@ -134,14 +132,13 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   /* Replaces or removes a present value, and returns it. */
   private @Nullable V exchange(K key, @Nullable V value) {
-    return map.transact(
-        tx -> {
-          V before = tx.get(key);
-          if (before != null) {
-            tx.compute(key, (same, found) -> value);
-          }
-          return before;
-        });
+    return map.transact(tx -> {
+      V before = tx.get(key);
+      if (before != null) {
+        tx.compute(key, (same, found) -> value);
+      }
+      return before;
+    });
   }
 
   @Override
@@ -151,7 +148,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public void clear() {
-    Commit unused = map.clear();
+    var _ = map.clear();
   }
 
   @Override
@@ -176,19 +173,17 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   @Override
   public void forEach(BiConsumer<? super K, ? super V> action) {
     Objects.requireNonNull(action);
-    changeEach(
-        entry -> {
-          action.accept(entry.getKey(), entry.getValue());
-          return false;
-        });
+    changeEach(entry -> {
+      action.accept(entry.getKey(), entry.getValue());
+      return false;
+    });
   }
 
   @Override
   public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
     Objects.requireNonNull(function);
-    changeEach(
-        entry ->
-            computeIfPresent(entry.getKey(), function.andThen(Objects::requireNonNull)) != null);
+    changeEach(entry ->
+        computeIfPresent(entry.getKey(), function.andThen(Objects::requireNonNull)) != null);
   }
 
   @Override
@@ -275,14 +270,13 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     @Override
     public boolean remove(Object key) {
       K wanted = asKey(key);
-      return map.transact(
-          tx -> {
-            boolean isPresent = tx.containsKey(wanted);
-            if (isPresent) {
-              tx.remove(wanted);
-            }
-            return isPresent;
-          });
+      return map.transact(tx -> {
+        boolean isPresent = tx.containsKey(wanted);
+        if (isPresent) {
+          tx.remove(wanted);
+        }
+        return isPresent;
+      });
     }
   }
 
@@ -390,9 +384,8 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
           kept.merge(ByteBuffer.wrap(key), hasValue(entry.getValue()), Predicate::or);
         }
       }
-      return removeEntriesIf(
-          entry ->
-              !kept.getOrDefault(ByteBuffer.wrap(entry.stored().key()), any -> false).test(entry));
+      return removeEntriesIf(entry ->
+          !kept.getOrDefault(ByteBuffer.wrap(entry.stored().key()), any -> false).test(entry));
     }
 
     private @Nullable KvEntry<K, V> find(Object o) {
@@ -440,7 +433,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
       if (last == null) {
         throw new IllegalStateException("call next() before each remove()");
       }
-      Commit unused = map.removeStored(last.stored().key());
+      var _ = map.removeStored(last.stored().key());
       last = null;
     }
   }

@@ -77,6 +77,7 @@ final class Contents {
         && !Arrays.equals(set.toArray(), second.toArray());
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static boolean matchParts(
       @Nullable Object one, @Nullable Object other, boolean inOrder, int depth) {
     if (one == other || one == null || other == null || depth > MAX_DEPTH) {

@@ -35,7 +35,7 @@ public final class Counter {
     this.name = name;
     this.key = Codec.utf8().encode(name);
     this.window = window;
-    Update unused = adding(0); // refuses a bad name or window now
+    var _ = adding(0); // refuses a bad name or window now
   }
 
   /** Adds one; returns the new number. */
@@ -74,7 +74,7 @@ public final class Counter {
   public void add(Transaction transaction, long delta) {
     GuardedKv.checkOwns(kv, transaction, () -> name);
     GuardedKv.checkGuards(kv, transaction);
-    boolean unused = transaction.update(adding(delta));
+    var _ = transaction.update(adding(delta));
   }
 
   /**

@@ -57,14 +57,12 @@ final class FeedInbox implements Flow.Subscriber<CommitEvent>, AutoCloseable {
   }
 
   private static long bytesOf(Change change) {
-    if (change instanceof Change.Put put) {
-      return (long) put.key().length + put.value().length;
-    } else if (change instanceof Change.PutLarge put) {
-      return put.key().length;
-    } else if (change instanceof Change.Delete delete) {
-      return delete.key().length;
-    }
-    return ((Change.DeletePrefix) change).prefix().length;
+    return switch (change) {
+      case Change.Put put -> (long) put.key().length + put.value().length;
+      case Change.PutLarge put -> put.key().length;
+      case Change.Delete delete -> delete.key().length;
+      case Change.DeletePrefix deletePrefix -> deletePrefix.prefix().length;
+    };
   }
 
   @Override
@@ -97,6 +95,6 @@ final class FeedInbox implements Flow.Subscriber<CommitEvent>, AutoCloseable {
 
   @Override
   public void close() {
-    var unused = subscription.thenAccept(Flow.Subscription::cancel);
+    var _ = subscription.thenAccept(Flow.Subscription::cancel);
   }
 }

@@ -9,7 +9,6 @@ import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
-import io.kvorum.api.internal.codec.ComponentLayout;
 import io.kvorum.api.internal.listing.EntryPages;
 import io.kvorum.api.internal.listing.ItemPipeline;
 import io.kvorum.api.internal.listing.KeySelection;
@@ -193,7 +192,7 @@ public final class KvListing<T> {
   public KvListing<Map.Entry<Object, Long>> counts() {
     checkNotGrouped("counts");
     checkNotSkipped("counts");
-    ComponentLayout unused = keys.nextLayout();
+    var _ = keys.nextLayout();
     return showing(items.groups(keys));
   }
 

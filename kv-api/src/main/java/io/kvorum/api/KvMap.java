@@ -533,13 +533,12 @@ public final class KvMap<K, V> {
     return AsyncCall.extendWithCodec(
         call.kv.updateAsync(update),
         first ->
-            first.thenCompose(
-                result ->
-                    isExpected.test(result.found())
-                        ? AsyncCall.answerOf(
-                            call.transactAsync(
-                                map -> map.replaceIf(update.key(), isExpected, update.value())))
-                        : CompletableFuture.completedFuture(result.isApplied())));
+            first.thenCompose(result ->
+                isExpected.test(result.found())
+                    ? AsyncCall.answerOf(
+                        call.transactAsync(
+                            map -> map.replaceIf(update.key(), isExpected, update.value())))
+                    : CompletableFuture.completedFuture(result.isApplied())));
   }
 
   /** See {@link #remove(Object)}. */
@@ -577,12 +576,11 @@ public final class KvMap<K, V> {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
-    return transactAsync(
-        map -> {
-          V copy = format.toValue(stored, encoded.clone());
-          V operand = Contents.isImmutable(value) ? value : copy;
-          return map.change(stored, found -> found == null ? copy : function.apply(found, operand));
-        });
+    return transactAsync(map -> {
+      V copy = format.toValue(stored, encoded.clone());
+      V operand = Contents.isImmutable(value) ? value : copy;
+      return map.change(stored, found -> found == null ? copy : function.apply(found, operand));
+    });
   }
 
   <T extends @Nullable Object> T transact(Function<TransactionMap<K, V>, T> body) {

@@ -6,7 +6,6 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.codec.Digest;
@@ -113,11 +112,11 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private final ClassLoader loader;
   private final MirroredEntries<V> entries;
   private final CopyOnWriteArrayList<Listener<K, V>> listeners = new CopyOnWriteArrayList<>();
-  private final Mutex changing = new Mutex();
-  private final Mutex mutex = new Mutex();
+  private final Object changing = new Object();
+  private final Object mutex = new Object();
 
   /* Held while it loads and begins a watch, before any other lock. */
-  private final Mutex following = new Mutex();
+  private final Object following = new Object();
 
   private volatile KvMap<K, V> map;
   private volatile HostTime freshAt = HostTime.now();
@@ -152,7 +151,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     this.loader = Daemons.taskLoader(StoreInternals.of(map.kv()).classLoader());
     this.source = map.kv();
     this.entries = new MirroredEntries<>(limit, this::tell);
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       this.threads = MirrorThreads.join(source, this);
       followAfter(0);
     }
@@ -201,10 +200,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
     checkReadable();
     MapFormat<K, V> format = map.format();
     return entries.within(format.range(from, to)).entrySet().stream()
-        .map(
-            entry ->
-                KvEntry.mirrored(
-                    format, entry.getKey(), () -> Objects.requireNonNull(entry.getValue().read())));
+        .map(entry ->
+            KvEntry.mirrored(
+                format, entry.getKey(), () -> Objects.requireNonNull(entry.getValue().read())));
   }
 
   private void checkReadable() {
@@ -244,7 +242,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     Preconditions.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
     long nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(NUDGE_MILLIS);
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       while (timestamp < commitTs || failure != null) {
         entries.checkWhole();
         if (timestamp < 0) {
@@ -274,7 +272,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
         }
         try {
           long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(left, NUDGE_MILLIS));
-          Blocking.during(() -> mutex.await(nanos));
+          Blocking.during(() -> TimeUnit.NANOSECONDS.timedWait(mutex, nanos));
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new UnavailableException("interrupted while waiting for a mirror", e);
@@ -289,7 +287,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * @param asked the time just before the request was sent
    */
   void answered(MirrorThreads asker, long newest, HostTime asked) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       // An earlier question stays open until the copy has come that far.
       if (asker == threads && !isClosed && question == null && timestamp >= 0) {
         question = new Question(newest, asked.isAfter(freshAt) ? asked : freshAt);
@@ -311,7 +309,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       question = null;
       release.run();
     }
-    mutex.signalAll();
+    mutex.notifyAll();
   }
 
   // ---- changes -------------------------------------------------------------------------------
@@ -330,7 +328,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   public void replayAndListen(Listener<K, V> listener) {
     StackReserve.check();
     Preconditions.notNull(listener, "listener");
-    try (var alone = changing.hold()) {
+    synchronized (changing) {
       checkReadable();
       entries.within(KeyRange.all()).forEach((key, present) -> tell(listener, key, null, present));
       listeners.add(listener);
@@ -358,15 +356,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
       byte[] key,
       @Nullable V before,
       MirroredEntries.@Nullable Mirrored<V> now) {
-    ApplicationCode.runReportingUncaught(
-        () -> {
-          K decoded = map.format().toKey(key);
-          if (now != null && now.trouble() != null) {
-            listener.unreadable(decoded, now.trouble());
-          } else {
-            listener.changed(decoded, before, now == null ? null : now.value());
-          }
-        });
+    ApplicationCode.runReportingUncaught(() -> {
+      K decoded = map.format().toKey(key);
+      if (now != null && now.trouble() != null) {
+        listener.unreadable(decoded, now.trouble());
+      } else {
+        listener.changed(decoded, before, now == null ? null : now.value());
+      }
+    });
   }
 
   /**
@@ -382,7 +379,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
           "cannot switch the mirror to a map with a different prefix; pass a map with the"
               + " same prefix");
     }
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (isClosed) {
         return;
       }
@@ -399,11 +396,11 @@ public final class KvMirror<K, V> implements AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       isClosed = true;
       threads.leave(this);
       cancelWatch();
-      mutex.signalAll();
+      mutex.notifyAll();
     }
   }
 
@@ -420,14 +417,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   private void follow() {
-    try (var one = following.hold()) {
+    synchronized (following) {
       beginWatch();
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void beginWatch() {
     Watch next = new Watch();
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (watch != null || isClosed) {
         return;
       }
@@ -449,13 +447,13 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   private boolean mustLoad() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return mustLoad;
     }
   }
 
   private void load(KvMap<K, V> from, Watch next) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       mustLoad = true; // until it is complete
     }
     HostTime begun = HostTime.now();
@@ -464,7 +462,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     try (MvccCursor cursor =
         CallCursor.of(
             from.kv().openCursor(from.format().range(), false, ReadOptions.at(loadedTs)))) {
-      try (var alone = changing.hold()) {
+      synchronized (changing) {
         entries.load(
             cursor,
             (key, at) -> {
@@ -480,7 +478,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       hold.run();
       throw e;
     }
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (watch != next || HostTime.now().maxNanosSince(begun) < QUICK_LOAD.toNanos()) {
         hold.run();
       } else {
@@ -495,7 +493,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   private boolean isCurrent(Watch one) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return watch == one;
     }
   }
@@ -550,7 +548,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     /* The mirror follows, unless this watch has ended. */
     void running() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (watch == this) {
           failure = null;
           reached(position);
@@ -560,7 +558,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     @Override
     public void onSubscribe(Flow.Subscription given) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         subscription = given;
         if (watch == this) {
           asked = DEMAND;
@@ -573,7 +571,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     @Override
     public void onNext(CommitEvent event) {
-      try (var alone = changing.hold()) {
+      synchronized (changing) {
         if (!isCurrent(this)) {
           return;
         }
@@ -587,7 +585,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
           return;
         }
       }
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         running();
         if (subscription != null && --asked <= DEMAND / 2) {
           subscription.request(DEMAND - asked);
@@ -597,7 +595,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
 
     private void fail(Throwable why) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         cancel();
         mustLoad = true;
       }
@@ -607,7 +605,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     /** The next watch begins a little later. */
     @Override
     public void onError(Throwable why) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (watch != this) {
           return;
         }
@@ -633,7 +631,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
         } else {
           followAfter(pause);
         }
-        mutex.signalAll();
+        mutex.notifyAll();
       }
     }
 

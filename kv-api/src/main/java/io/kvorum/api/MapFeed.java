@@ -100,7 +100,7 @@ final class MapFeed<K, V> implements RetryLoop.Attempt {
           inbox.handled(event);
           releaseIfCaughtUp(event.commitTs());
         } else { // a watch is silent in an outage, too
-          long unused = newest();
+          var _ = newest();
         }
         loop.succeeded();
       }

@@ -67,7 +67,7 @@ final class MirrorThreads {
     if (millis == 0) {
       loaders.execute(task);
     } else {
-      Future<?> unused =
+      Future<?> _ =
           TIMER.schedule(() -> loaders.execute(task), TimeUnit.MILLISECONDS.toNanos(millis));
     }
   }
@@ -85,22 +85,20 @@ final class MirrorThreads {
     HostTime asked = HostTime.now();
     members.stream()
         .collect(Collectors.groupingBy(KvMirror::range))
-        .forEach(
-            (range, same) -> {
-              CompletableFuture<Void> unused =
-                  askFor(range, ReadOptions.linearizable())
-                      .thenAccept(newest -> same.forEach(one -> one.answered(this, newest, asked)));
-            });
+        .forEach((range, same) -> {
+          CompletableFuture<Void> _ =
+              askFor(range, ReadOptions.linearizable())
+                  .thenAccept(newest -> same.forEach(one -> one.answered(this, newest, asked)));
+        });
   }
 
   /**
    * Has the groups of a range come to a commit of any group. If that fails, the wait for it does.
    */
   void reach(KeyRange range, long commitTs) {
-    TIMER.execute(
-        () -> {
-          var unused = askFor(range, ReadOptions.atLeast(commitTs));
-        });
+    TIMER.execute(() -> {
+      var _ = askFor(range, ReadOptions.atLeast(commitTs));
+    });
   }
 
   private CompletableFuture<Long> askFor(KeyRange range, ReadOptions options) {

@@ -143,7 +143,7 @@ final class MirroredEntries<V> {
   void put(byte[] key, Mirrored<V> now) {
     Mirrored<V> before = entries.put(key, now);
     if (before == null) {
-      int unused = size.incrementAndGet();
+      var _ = size.incrementAndGet();
     } else if (before.expireAt() != 0) {
       endings.remove(new Ending(before.expireAt(), key));
     }
@@ -166,7 +166,7 @@ final class MirroredEntries<V> {
     if (before == null) {
       return;
     }
-    int unused = size.decrementAndGet();
+    var _ = size.decrementAndGet();
     if (before.expireAt() != 0) {
       endings.remove(new Ending(before.expireAt(), key));
     }

@@ -381,7 +381,7 @@ public interface ReplicatedKv {
   default KvSnapshot snapshot(long timestamp) {
     ReplicatedKv call = withOneDeadline();
     // A read refuses a timestamp that this store has not had.
-    boolean unused = call.exists(new byte[0], ReadOptions.at(timestamp));
+    var _ = call.exists(new byte[0], ReadOptions.at(timestamp));
     return new KvSnapshot(timestamp, StoreInternals.of(call).hold(timestamp));
   }
 

@@ -7,14 +7,12 @@ package io.kvorum.api;
  * <pre>{@code
  * RequestId id = RequestId.parse(text); // as OutcomeUnknownException.requestId() prints it
  * RequestOutcome outcome = kv.outcomeOf(id);
- * if (outcome instanceof RequestOutcome.Committed done) {
- *   return "committed at " + done.commit().timestamp();
- * } else if (outcome instanceof RequestOutcome.Refused refused) {
- *   throw refused.reason();
- * } else if (outcome instanceof RequestOutcome.NeverApplied) {
- *   return "write it again";
- * }
- * return "it is too late to know"; // RequestOutcome.Forgotten
+ * return switch (outcome) {
+ *   case RequestOutcome.Committed done -> "committed at " + done.commit().timestamp();
+ *   case RequestOutcome.Refused refused -> throw refused.reason();
+ *   case RequestOutcome.NeverApplied _ -> "write it again";
+ *   case RequestOutcome.Forgotten _ -> "it is too late to know";
+ * };
  * }</pre>
  */
 public sealed interface RequestOutcome {

@@ -154,18 +154,17 @@ final class SkippedMembers {
       return mergeElements(all, (List<?>) read, counterparts(all, known), now);
     } else if (stored instanceof Map<?, ?> all && edited instanceof Map<?, ?> now) {
       Map<Object, Object> merged = new LinkedHashMap<>(now);
-      all.forEach(
-          (name, value) -> {
-            Object part = members(read).getOrDefault(name, LEFT_OUT);
-            Object written = members(known).get(name);
-            if (part.equals(LEFT_OUT)) {
-              merged.putIfAbsent(name, value);
-            } else if (written != null) {
-              merged.computeIfPresent(name, (same, own) -> merge(value, part, written, own));
-            } else if (!part.equals(value)) {
-              throw lost("they lie within a member that the codec does not write under its name");
-            }
-          });
+      all.forEach((name, value) -> {
+        Object part = members(read).getOrDefault(name, LEFT_OUT);
+        Object written = members(known).get(name);
+        if (part.equals(LEFT_OUT)) {
+          merged.putIfAbsent(name, value);
+        } else if (written != null) {
+          merged.computeIfPresent(name, (same, own) -> merge(value, part, written, own));
+        } else if (!part.equals(value)) {
+          throw lost("they lie within a member that the codec does not write under its name");
+        }
+      });
       return merged;
     }
     return edited; // the skipped members go with the part that the edit has removed

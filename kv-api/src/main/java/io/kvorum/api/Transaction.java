@@ -36,15 +36,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * boolean claimed =
- *     kv.transact(
- *         tx -> {
- *           if (tx.get(name) != null) {
- *             return false; // the name is taken; this costs no log entry
- *           }
- *           tx.put(name, id);
- *           tx.put(count, next(tx.get(count)));
- *           return true;
- *         });
+ *     kv.transact(tx -> {
+ *       if (tx.get(name) != null) {
+ *         return false; // the name is taken; this costs no log entry
+ *       }
+ *       tx.put(name, id);
+ *       tx.put(count, next(tx.get(count)));
+ *       return true;
+ *     });
  * }</pre>
  */
 public interface Transaction {

@@ -22,13 +22,12 @@ import org.jspecify.annotations.Nullable;
  * of the transaction runs, like the {@link Transaction} itself.
  *
  * <pre>{@code
- * kv.transact(
- *     tx -> {
- *       TransactionMap<String, Long> balances = accounts.in(tx);
- *       balances.merge("ann", -50L, Long::sum);
- *       balances.merge("bob", 50L, Long::sum);
- *       return null;
- *     });
+ * kv.transact(tx -> {
+ *   TransactionMap<String, Long> balances = accounts.in(tx);
+ *   balances.merge("ann", -50L, Long::sum);
+ *   balances.merge("bob", 50L, Long::sum);
+ *   return null;
+ * });
  * }</pre>
  */
 public final class TransactionMap<K, V> {
@@ -401,7 +400,7 @@ public final class TransactionMap<K, V> {
     if (found == null) {
       guarded().put(stored, value);
     } else {
-      boolean unused = guarded().update(Update.compareAndSet(stored, found, value));
+      var _ = guarded().update(Update.compareAndSet(stored, found, value));
     }
   }
 

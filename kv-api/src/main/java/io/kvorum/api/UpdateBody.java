@@ -97,11 +97,10 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
         call.transactAsync(this),
         first ->
             first
-                .exceptionallyCompose(
-                    error ->
-                        runsAgainAfter(error)
-                            ? AsyncCall.answerOf(call.transactAsync(this))
-                            : CompletableFuture.failedFuture(error))
+                .exceptionallyCompose(error ->
+                    runsAgainAfter(error)
+                        ? AsyncCall.answerOf(call.transactAsync(this))
+                        : CompletableFuture.failedFuture(error))
                 .thenApply(Supplier::get));
   }
 
@@ -148,11 +147,10 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   private Map<ByteBuffer, List<Update>> deferrable() {
     Map<ByteBuffer, List<Update>> byKey = new LinkedHashMap<>();
     if (updates.size() <= MAX_DEFERRED) {
-      updates.forEach(
-          update ->
-              byKey
-                  .computeIfAbsent(ByteBuffer.wrap(update.key()), first -> new ArrayList<>())
-                  .add(update));
+      updates.forEach(update ->
+          byKey
+              .computeIfAbsent(ByteBuffer.wrap(update.key()), first -> new ArrayList<>())
+              .add(update));
       byKey.values().removeIf(own -> !own.stream().allMatch(this::canDefer));
     }
     return byKey;
@@ -185,6 +183,7 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
   }
 
   /* The new state of the key; null if the condition does not hold. */
+  @SuppressWarnings("ReferenceEquality")
   private static @Nullable Mutation apply(
       Update update,
       Map<ByteBuffer, Supplier<Mutation>> states,

@@ -38,9 +38,9 @@ class CodecProperties {
   private static final Comparator<Whole> BY_PARTS =
       Comparator.comparing(Whole::bytes, Arrays::compareUnsigned)
           .thenComparing(whole -> whole.part().name(), BY_CODE_POINT)
-          .thenComparing(whole -> whole.part().number())
+          .thenComparingLong(whole -> whole.part().number())
           .thenComparing(Whole::text, BY_CODE_POINT)
-          .thenComparing(Whole::size)
+          .thenComparingDouble(Whole::size)
           .thenComparing(Whole::at);
 
   private static <T> void check(Codec<T> codec, T a, T b, Comparator<? super T> order) {
@@ -146,7 +146,7 @@ class CodecProperties {
             new Loose(false, Colour.RED, 0L, new Part("p", 1), "t"),
             new Loose(true, null, null, null, null));
     for (Loose one : rising) {
-      rising.forEach(other -> check(codec, one, other, Comparator.comparing(rising::indexOf)));
+      rising.forEach(other -> check(codec, one, other, Comparator.comparingInt(rising::indexOf)));
     }
   }
 

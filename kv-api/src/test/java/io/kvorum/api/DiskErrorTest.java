@@ -82,7 +82,7 @@ class DiskErrorTest {
         throw new AssertionError("an interrupt is in the way");
       }
       try (FileChannel device = FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE)) {
-        int unused = device.write(ByteBuffer.allocate(9));
+        var _ = device.write(ByteBuffer.allocate(9));
       } catch (IOException e) {
         System.out.println((DiskError.isFull(e) ? "full: " : "not full: ") + e.getMessage());
       }

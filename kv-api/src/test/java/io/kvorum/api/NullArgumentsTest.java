@@ -39,11 +39,10 @@ class NullArgumentsTest {
     return PublicTypes.makers()
         .filter(maker -> !MADE_BY_THE_LIBRARY.contains(maker.getDeclaringClass()))
         .filter(maker -> !Throwable.class.isAssignableFrom(maker.getDeclaringClass()))
-        .flatMap(
-            maker ->
-                IntStream.range(0, maker.getParameterCount())
-                    .filter(i -> mustBeGiven(maker, i))
-                    .mapToObj(i -> test(maker, i)));
+        .flatMap(maker ->
+            IntStream.range(0, maker.getParameterCount())
+                .filter(i -> mustBeGiven(maker, i))
+                .mapToObj(i -> test(maker, i)));
   }
 
   private static boolean mustBeGiven(Executable maker, int i) {

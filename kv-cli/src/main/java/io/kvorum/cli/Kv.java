@@ -141,10 +141,9 @@ public final class Kv implements Runnable {
 
   private static SyncMode syncMode(String text) {
     return SyncMode.parseStrict(text)
-        .orElseThrow(
-            () ->
-                new TypeConversionException(
-                    "\"" + text + "\" is not a sync mode; use one of sync, nosync or nowal"));
+        .orElseThrow(() ->
+            new TypeConversionException(
+                "\"" + text + "\" is not a sync mode; use one of sync, nosync or nowal"));
   }
 
   private CommandSpec spec() {

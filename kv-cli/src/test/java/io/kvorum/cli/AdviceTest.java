@@ -86,7 +86,7 @@ final class AdviceTest extends OneNodeFixture {
     WorkQueue<User> queue = WorkQueue.builder(name, User.class).maxAttempts(1).open(kv);
     queue.enqueue(TableService.user(1));
     queue.enqueue(TableService.user(2));
-    try (Workers unused = queue.work(1, job -> fail("refused"))) {
+    try (Workers _ = queue.work(1, job -> fail("refused"))) {
       await().atMost(PATIENCE).until(() -> queue.statistics().deadLetters() == 2);
     }
     return queue;
@@ -207,7 +207,7 @@ final class AdviceTest extends OneNodeFixture {
         slow.clock(InstantSource.offset(InstantSource.system(), Duration.ofHours(-1)))
             .open(kv)
             .enqueue(TableService.user(1));
-    try (Workers unused = queue.work(1, job -> fail("down"))) {
+    try (Workers _ = queue.work(1, job -> fail("down"))) {
       assertThat(paste(awaitProblem("queue slow has a job that was due"), "queues jobs").out())
           .contains(id);
     }

@@ -4,7 +4,6 @@ package io.kvorum.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
@@ -40,7 +39,7 @@ final class AuditTest {
       String leader = cluster.awaitLeader().id();
       String at = "--at=" + cluster.address(leader);
       try (Lease lease = Lease.open(cluster.node(leader).kv(), PATIENCE);
-          HeldLock unused = lease.lock("order/7", PATIENCE)) {
+          var _ = lease.lock("order/7", PATIENCE)) {
         assertThat(Run.of("locks", "release", "order/7", at).code()).isZero();
       }
       assertThat(audit.of("release-lock"))
@@ -58,7 +57,7 @@ final class AuditTest {
           .contains("member=" + others.get(0), "RemoveCommand", "from=127.0.0.1:");
 
       String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
-      try (KvNode unused =
+      try (var _ =
           KvNode.builder()
               .dataDir(folder.resolve("n9"))
               .peer("n9", address)

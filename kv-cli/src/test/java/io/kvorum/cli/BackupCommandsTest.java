@@ -81,8 +81,7 @@ class BackupCommandsTest {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("data"), 1)) {
       KvNode node = cluster.awaitLeader();
       for (String group : List.of("a", "b")) {
-        String unused =
-            node.groups().add(group, cluster.group()).awaitLeader(Duration.ofSeconds(30));
+        var _ = node.groups().add(group, cluster.group()).awaitLeader(Duration.ofSeconds(30));
       }
       node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "b"));
       for (String key : List.of("k1", "k2", "z")) {
@@ -119,7 +118,7 @@ class BackupCommandsTest {
       String first = folder.resolve("first").toString();
       assertThat(Run.of("backup", at, first).err()).doesNotContain("groups");
 
-      String unused = node.groups().add("a", cluster.group()).awaitLeader(Duration.ofSeconds(30));
+      var _ = node.groups().add("a", cluster.group()).awaitLeader(Duration.ofSeconds(30));
       Run backup = Run.of("backup", at, first);
       assertThat(backup.code()).isZero();
       assertThat(backup.err()).contains("the groups [a]", "--sharded");

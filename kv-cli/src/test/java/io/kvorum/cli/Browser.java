@@ -218,16 +218,15 @@ final class Browser implements AutoCloseable {
 
   /* If a panel is redrawn during a command, the driver may call its element not interactable. */
   private Browser use(By locator, Consumer<WebElement> action) {
-    return eventually(
-        () -> {
-          WebElement element = driver.findElement(locator);
-          try {
-            action.accept(element);
-          } catch (ElementNotInteractableException e) {
-            boolean unused = element.isEnabled(); // throws if it is stale, which repeats the step
-            throw e;
-          }
-        });
+    return eventually(() -> {
+      WebElement element = driver.findElement(locator);
+      try {
+        action.accept(element);
+      } catch (ElementNotInteractableException e) {
+        var _ = element.isEnabled(); // throws if it is stale, which repeats the step
+        throw e;
+      }
+    });
   }
 
   /**
@@ -254,10 +253,8 @@ final class Browser implements AutoCloseable {
           .atMost(PATIENCE)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(300))
-          .ignoreExceptionsMatching(
-              e ->
-                  e instanceof NoSuchElementException
-                      || e instanceof StaleElementReferenceException)
+          .ignoreExceptionsMatching(e ->
+              e instanceof NoSuchElementException || e instanceof StaleElementReferenceException)
           .untilAsserted(step);
     } catch (ConditionTimeoutException e) {
       throw new AssertionError(driver.getCurrentUrl() + " shows:\n" + text("body"), e);

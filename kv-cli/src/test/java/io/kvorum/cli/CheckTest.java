@@ -130,7 +130,7 @@ final class CheckTest {
     Path data;
     try (LocalCluster cluster = LocalCluster.start(dir, 1)) {
       KvGroup group = cluster.awaitLeader().groups().add("a", cluster.group());
-      String unused = group.awaitLeader(Duration.ofSeconds(30));
+      var _ = group.awaitLeader(Duration.ofSeconds(30));
       for (int i = 0; i < 25; i++) {
         group.kv().put(("k" + i).getBytes(UTF_8), "v".repeat(1000).getBytes(UTF_8));
       }

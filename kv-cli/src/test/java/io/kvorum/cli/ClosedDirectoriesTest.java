@@ -56,7 +56,7 @@ final class ClosedDirectoriesTest {
     KvNode.builder().dataDir(open.get(2)).restore(open.get(1));
     KvNode.builder().dataDir(open.get(4).resolve("new")).restore(open.get(1));
     try (CheckpointableStore store = RocksMvccStore.open(open.get(3), StoreOptions.defaults())) {
-      var unused = store.checkpoint(open.get(4).resolve("checkpoint"));
+      var _ = store.checkpoint(open.get(4).resolve("checkpoint"));
     }
 
     String shared = sharedWithGroup();
@@ -65,11 +65,10 @@ final class ClosedDirectoriesTest {
       assertThat(DurableFiles.list(parent))
           .filteredOn(Files::isDirectory)
           .isNotEmpty()
-          .allSatisfy(
-              dir ->
-                  assertThat(mode(dir))
-                      .as(dir.toString())
-                      .isEqualTo(parent.endsWith("backups") ? shared : "rwx------"));
+          .allSatisfy(dir ->
+              assertThat(mode(dir))
+                  .as(dir.toString())
+                  .isEqualTo(parent.endsWith("backups") ? shared : "rwx------"));
       for (Path file : DurableFiles.list(parent)) {
         if (Files.isRegularFile(file)) {
           assertThat(new String(Files.readAllBytes(file), UTF_8))

@@ -35,7 +35,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -92,13 +91,12 @@ final class ConsoleBrowserTest {
     users(kv)
         .insertAll(
             IntStream.range(100, 160)
-                .mapToObj(
-                    id ->
-                        new User(
-                            id,
-                            id == 100 ? MARKUP : "user " + id,
-                            id == 142 ? "Rome" : "Oslo",
-                            Long.MAX_VALUE))
+                .mapToObj(id ->
+                    new User(
+                        id,
+                        id == 100 ? MARKUP : "user " + id,
+                        id == 142 ? "Rome" : "Oslo",
+                        Long.MAX_VALUE))
                 .toList());
     kv.put(("notes/" + MARKUP).getBytes(UTF_8), (MARKUP + " value").getBytes(UTF_8));
     kv.put("notes/binary".getBytes(UTF_8), new byte[] {-1});
@@ -195,7 +193,7 @@ final class ConsoleBrowserTest {
       try (Lease holder = Lease.open(kv, PATIENCE);
           Lease waiter = Lease.open(kv, PATIENCE);
           HeldLock held = holder.lock(MARKUP, PATIENCE)) {
-        CompletableFuture<HeldLock> unused = waiter.lockAsync(MARKUP, PATIENCE);
+        var _ = waiter.lockAsync(MARKUP, PATIENCE);
         page.press("Cluster")
             .sees("#problems", "2 dead letters")
             .sees("#locks", MARKUP, "holds", "waits")
@@ -310,10 +308,9 @@ final class ConsoleBrowserTest {
       }
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(String.join(" ", page.texts("#nodes td, #nodes figcaption")))
-                      .containsPattern("silent lag 1\\d\\d .*in entries1\\d\\d"));
+          .untilAsserted(() ->
+              assertThat(String.join(" ", page.texts("#nodes td, #nodes figcaption")))
+                  .containsPattern("silent lag 1\\d\\d .*in entries1\\d\\d"));
       page.sees("#backups", "Unknown").screenshot("frozen-cluster");
       assertThat(Run.of("status", "--at", at).out())
           .containsPattern("behind." + frozen + ": 1\\d\\d")

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.cli.console.WebConsole;
 import io.kvorum.cli.text.Advice;
@@ -23,7 +22,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -229,7 +227,7 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
         Lease ofNode = Lease.open(kv, PATIENCE)) {
       IntStream.range(100, 210).forEach(i -> assertThat(lease.tryLock("order/" + i)).isNotNull());
       assertThat(ofNode.tryLock("report")).isNotNull();
-      CompletableFuture<HeldLock> unused = ofNode.lockAsync("order/205", PATIENCE);
+      var _ = ofNode.lockAsync("order/205", PATIENCE);
       open("cluster").sees("#locks", "order/100", "order/149", OWN_PROCESS).press("Next page");
       page.sees("#locks", "order/150", "order/199");
       assertThat(page.text("#locks")).doesNotContain("waits");
@@ -251,11 +249,10 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
           .atMost(PATIENCE)
           .until(() -> queue.jobs(JobState.DELAYED, null, 99).items().size() == 25);
     }
-    kv.transact(
-        tx ->
-            IntStream.range(0, 1_000)
-                .mapToObj(i -> queue.in(tx).enqueue(new Note("", ""), Duration.ofMinutes(30)))
-                .toList());
+    kv.transact(tx ->
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> queue.in(tx).enqueue(new Note("", ""), Duration.ofMinutes(30)))
+            .toList());
     open("queue?queue=hooks").sees("#states [aria-current]", "Failing 25").sees("#jobs", "451");
     page.submit("id", "j100").press("Retry").press("Yes").sees("#outcome", "Retried the job j100");
     assertThat(queue.find("j100").orElseThrow().state()).isEqualTo(JobState.WAITING);

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.DurableFiles;
@@ -34,7 +33,7 @@ final class CrashedReplicaTest {
   void writes_that_only_the_log_has_are_not_missed_in_silence() throws IOException {
     Path crashed = folder.resolve("crashed");
     try (KvNode node = start(folder.resolve("n1"))) {
-      Commit unused = node.kv().put(KEY, KEY);
+      var _ = node.kv().put(KEY, KEY);
       await("a copy during which no file goes")
           .ignoreExceptionsMatching(
               e -> e instanceof IOException || e instanceof UncheckedIOException)

@@ -408,20 +408,18 @@ final class DatabaseRowsTest extends OneNodeFixture {
     return new OfPostgres(
         id,
         maybe(() -> list(this::text)),
-        maybe(
-            () ->
-                Stream.generate(() -> random.ints(width).boxed().toList())
-                    .limit(random.nextInt(3))
-                    .toList()),
+        maybe(() ->
+            Stream.generate(() -> random.ints(width).boxed().toList())
+                .limit(random.nextInt(3))
+                .toList()),
         maybe(() -> list(this::bytes)),
         maybe(() -> list(random::nextBoolean)),
         maybe(() -> list(() -> time().toInstant(ZoneOffset.UTC))),
         maybe(() -> LocalDate.ofEpochDay(random.nextInt(-2_000_000, 5_000_000))),
-        maybe(
-            () ->
-                time()
-                    .toLocalTime()
-                    .atOffset(ZoneOffset.ofTotalSeconds(random.nextInt(-20, 20) * 1800))),
+        maybe(() ->
+            time()
+                .toLocalTime()
+                .atOffset(ZoneOffset.ofTotalSeconds(random.nextInt(-20, 20) * 1800))),
         maybe(() -> Duration.ofNanos((random.nextLong() >> random.nextInt(14, 64)) * 1000)),
         maybe(() -> Period.of(0, random.nextInt(-30, 30), random.nextInt(-3, 40)).normalized()),
         maybe(() -> list(this::text)));
@@ -483,26 +481,25 @@ final class DatabaseRowsTest extends OneNodeFixture {
   private static String inserts(
       List<Sample> rows, Function<String, String> text, String bytes, String zone) {
     return rows.stream()
-        .map(
-            row ->
-                String.join(
-                    ",",
-                    sql(row.id(), String::valueOf),
-                    sql(row.firstText(), text),
-                    sql(row.photo(), each -> bytes.replace("%s", HexFormat.of().formatHex(each))),
-                    sql(row.visits(), String::valueOf),
-                    sql(row.rate(), String::valueOf),
-                    sql(row.amount(), String::valueOf),
-                    sql(row.active(), String::valueOf),
-                    sql(row.plan(), each -> quoted(each.name().toLowerCase(Locale.ROOT))),
-                    sql(row.token(), DatabaseRowsTest::quoted),
-                    sql(row.born(), DatabaseRowsTest::quoted),
-                    sql(row.seen(), each -> quoted(SQL_TIME.format(each))),
-                    sql(
-                        row.paid(),
-                        each -> quoted(SQL_TIME.format(each.atOffset(ZoneOffset.UTC)) + zone)),
-                    sql(row.opens(), DatabaseRowsTest::quoted),
-                    sql(row.lastText(), text)))
+        .map(row ->
+            String.join(
+                ",",
+                sql(row.id(), String::valueOf),
+                sql(row.firstText(), text),
+                sql(row.photo(), each -> bytes.replace("%s", HexFormat.of().formatHex(each))),
+                sql(row.visits(), String::valueOf),
+                sql(row.rate(), String::valueOf),
+                sql(row.amount(), String::valueOf),
+                sql(row.active(), String::valueOf),
+                sql(row.plan(), each -> quoted(each.name().toLowerCase(Locale.ROOT))),
+                sql(row.token(), DatabaseRowsTest::quoted),
+                sql(row.born(), DatabaseRowsTest::quoted),
+                sql(row.seen(), each -> quoted(SQL_TIME.format(each))),
+                sql(
+                    row.paid(),
+                    each -> quoted(SQL_TIME.format(each.atOffset(ZoneOffset.UTC)) + zone)),
+                sql(row.opens(), DatabaseRowsTest::quoted),
+                sql(row.lastText(), text)))
         .collect(joining("),\n(", "insert into samples values (", ");\n"));
   }
 

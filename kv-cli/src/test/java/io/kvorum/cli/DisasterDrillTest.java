@@ -357,11 +357,10 @@ final class DisasterDrillTest {
     Instant since = Instant.now();
     for (String id : running.keySet()) {
       patiently()
-          .untilAsserted(
-              () ->
-                  assertThat(Instant.now().minus(Duration.parse(ask(id, "AGE"))))
-                      .as("backups by %s; problem: %s", id, ask(id, "PROBLEM"))
-                      .isAfter(since));
+          .untilAsserted(() ->
+              assertThat(Instant.now().minus(Duration.parse(ask(id, "AGE"))))
+                  .as("backups by %s; problem: %s", id, ask(id, "PROBLEM"))
+                  .isAfter(since));
     }
     Moment moment = check();
     assertThat(keys(writes, commit -> commit.timestamp() > moment.timestamp())).isEmpty();
@@ -433,16 +432,15 @@ final class DisasterDrillTest {
   /* All nodes are ready in one history, and both groups are repaired. True if it is a new one. */
   private boolean awaitOneCluster() {
     patiently()
-        .untilAsserted(
-            () -> {
-              for (String id : ALL) {
-                Map<String, String> status = status(id);
-                assertThat(status.get("ready")).as("%s", status).startsWith("yes");
-                assertThat(status).containsEntry("placement", "idle");
-                assertThat(status).containsKey("group.orders");
-                ALL.forEach(node -> assertThat(status).containsEntry("can_stop." + node, "yes"));
-              }
-            });
+        .untilAsserted(() -> {
+          for (String id : ALL) {
+            Map<String, String> status = status(id);
+            assertThat(status.get("ready")).as("%s", status).startsWith("yes");
+            assertThat(status).containsEntry("placement", "idle");
+            assertThat(status).containsKey("group.orders");
+            ALL.forEach(node -> assertThat(status).containsEntry("can_stop." + node, "yes"));
+          }
+        });
     List<String> named = ALL.stream().map(id -> status(id).get("history")).distinct().toList();
     assertThat(named).hasSize(1);
     note("one cluster: " + status("kv-0"));

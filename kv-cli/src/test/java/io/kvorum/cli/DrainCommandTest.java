@@ -59,10 +59,8 @@ final class DrainCommandTest {
             .containsExactly(List.of("kv-1"), List.of("kv-1"));
         await()
             .atMost(PATIENCE)
-            .until(
-                () ->
-                    next.cluster().status().nodes().stream()
-                        .anyMatch(ClusterStatus.Node::isDrained));
+            .until(() ->
+                next.cluster().status().nodes().stream().anyMatch(ClusterStatus.Node::isDrained));
 
         next.cluster().pause();
         assertThat(audit.of("drain"))

@@ -175,9 +175,8 @@ final class EditedExportsTest extends OneNodeFixture {
   @Test
   void rowsMayBeCopiedOrTypedButABaseNotDamaged() throws IOException {
     export("csv");
-    edit(
-        text ->
-            text + text.lines().toList().get(2).replace("bob", "dee") + "\neve,eve@,Pisa,1.00\n");
+    edit(text ->
+        text + text.lines().toList().get(2).replace("bob", "dee") + "\neve,eve@,Pisa,1.00\n");
     load(0, "");
     assertThat(rows(users)).endsWith(user("dee", "Rome", 100), user("eve", "Pisa", 1));
     edit(text -> text.replaceFirst("\"b\\p{XDigit}{40}", "\"b1"));
@@ -216,10 +215,9 @@ final class EditedExportsTest extends OneNodeFixture {
     export("csv");
     users.expireAfter("ann", Duration.ofHours(5));
     Instant renewed = users.expiryOf("ann").orElseThrow();
-    edit(
-        text ->
-            text.replace("Olso", "Oslo").replace(ofBob, "")
-                + "dee,dee@,Pisa,1,2020-01-01T00:00:00Z,\n");
+    edit(text ->
+        text.replace("Olso", "Oslo").replace(ofBob, "")
+            + "dee,dee@,Pisa,1,2020-01-01T00:00:00Z,\n");
     assertThat(load(0, "").err())
         .contains("2 changed", "line 5: left out, because the row has expired");
     assertThat(users.expiryOf("ann")).contains(renewed);

@@ -143,9 +143,8 @@ record EveryType(
           maybe(() -> (byte) random.nextInt()),
           maybe(() -> (short) random.nextInt()),
           maybe(() -> oneOf(Long.MIN_VALUE, Long.MAX_VALUE, random.nextLong())),
-          maybe(
-              () ->
-                  oneOf(Float.MIN_VALUE, Float.MAX_VALUE, Float.intBitsToFloat(random.nextInt()))),
+          maybe(() ->
+              oneOf(Float.MIN_VALUE, Float.MAX_VALUE, Float.intBitsToFloat(random.nextInt()))),
           maybe(this::rate),
           maybe(() -> BigDecimal.valueOf(random.nextLong(), random.nextInt(40))),
           maybe(() -> new BigInteger(200, random).negate()),
@@ -168,9 +167,8 @@ record EveryType(
           maybe(() -> offset(18 * 3600)),
           maybe(() -> list(this::text, random.nextInt(4))),
           maybe(() -> oneOf(Set.<Plan>of(), Set.of(Plan.NULL), Set.of(Plan.values()))),
-          maybe(
-              () ->
-                  Stream.generate(() -> list(this::text, width)).limit(random.nextInt(3)).toList()),
+          maybe(() ->
+              Stream.generate(() -> list(this::text, width)).limit(random.nextInt(3)).toList()),
           maybe(() -> list(this::bytes, random.nextInt(3))),
           maybe(() -> list(this::instant, random.nextInt(3))),
           maybe(this::address),

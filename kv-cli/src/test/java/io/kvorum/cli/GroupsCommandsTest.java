@@ -35,10 +35,10 @@ final class GroupsCommandsTest {
       assertThat(none.out()).isEmpty();
       assertThat(none.err()).contains("no routes are defined");
       for (String group : List.of("a", "b")) {
-        var unused = node.groups().add(group, "n1=" + address).awaitLeader(Duration.ofSeconds(20));
+        var _ = node.groups().add(group, "n1=" + address).awaitLeader(Duration.ofSeconds(20));
       }
       node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "b"));
-      var unused = node.groups().sharded().put("d".getBytes(UTF_8), new byte[1]);
+      var _ = node.groups().sharded().put("d".getBytes(UTF_8), new byte[1]);
 
       assertThat(Run.of("groups", "split", "c", "b", "--at", address).err()).isEmpty();
       assertThat(lines(address)).containsExactly("(the first key)\ta\tn1", "c\tb\tn1");
@@ -77,7 +77,7 @@ final class GroupsCommandsTest {
   void commands_speak_to_a_group_by_its_name() throws IOException {
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
     try (KvNode node = KvNode.builder().dataDir(folder.resolve("n1")).peer("n1", address).start()) {
-      var unused = node.groups().add("a", "n1=" + address).awaitLeader(Duration.ofSeconds(20));
+      var _ = node.groups().add("a", "n1=" + address).awaitLeader(Duration.ofSeconds(20));
       assertThat(Run.of("put", "k", "of a", "--at", address, "--group", "a").err()).isEmpty();
       assertThat(Run.of("get", "k", "--at", address, "--group", "a").out()).contains("of a");
       assertThat(Run.of("get", "k", "--at", address).code()).isEqualTo(FAILED);
@@ -115,11 +115,11 @@ final class GroupsCommandsTest {
       assertThat(Run.of("scan", "--at", address, "--sharded").err())
           .contains("no routes are defined");
       for (String group : List.of("a", "b")) {
-        var unused = node.groups().add(group, "n1=" + address).awaitLeader(Duration.ofSeconds(20));
+        var _ = node.groups().add(group, "n1=" + address).awaitLeader(Duration.ofSeconds(20));
       }
       node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "b"));
       ReplicatedKv sharded = node.groups().sharded();
-      var unused = sharded.put("d".getBytes(UTF_8), "of a".getBytes(UTF_8));
+      var _ = sharded.put("d".getBytes(UTF_8), "of a".getBytes(UTF_8));
       assertThat(Run.of("put", "x", "of b", "--at", address, "--sharded").err()).isEmpty();
       assertThat(Run.of("get", "x", "--at", address, "--group", "b").out()).contains("of b");
       List<KeyValue> before = sharded.scan(KeyRange.all(), 9);

@@ -68,11 +68,10 @@ final class IncidentsTest {
       await()
           .atMost(PATIENCE)
           .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(
-              () ->
-                  assertThat(status("n1"))
-                      .startsWith("problems: none")
-                      .containsPattern("backup_keeper: n\\d\\R.*\\Rbackup_full_age: \\d"));
+          .untilAsserted(() ->
+              assertThat(status("n1"))
+                  .startsWith("problems: none")
+                  .containsPattern("backup_keeper: n\\d\\R.*\\Rbackup_full_age: \\d"));
 
       try (KvorumClient client =
           KvorumClient.builder().seeds(seeds()).requestTimeout(PATIENCE).start()) {
@@ -111,13 +110,12 @@ final class IncidentsTest {
         "The key \"stock/7\" is hot",
         8,
         () ->
-            kv.transact(
-                tx -> {
-                  byte[] before = tx.get(key);
-                  LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // calls another service
-                  tx.put(key, key);
-                  return before;
-                }));
+            kv.transact(tx -> {
+              byte[] before = tx.get(key);
+              LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // calls another service
+              tx.put(key, key);
+              return before;
+            }));
   }
 
   private void growingMap(ReplicatedKv kv) {
@@ -167,11 +165,9 @@ final class IncidentsTest {
             .atMost(MINUTE)
             .pollDelay(Duration.ZERO)
             .pollInterval(Duration.ofSeconds(2))
-            .untilAsserted(
-                () ->
-                    assertThat(status(id))
-                        .containsPattern(
-                            "^problems: \\d+\\R(problem.*\\R)*problem.\\d+: " + cause));
+            .untilAsserted(() ->
+                assertThat(status(id))
+                    .containsPattern("^problems: \\d+\\R(problem.*\\R)*problem.\\d+: " + cause));
       }
       System.out.println("after " + Duration.between(begun, Instant.now()) + ": " + status("n1"));
     } finally {

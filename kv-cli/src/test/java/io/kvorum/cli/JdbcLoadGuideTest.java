@@ -51,11 +51,10 @@ final class JdbcLoadGuideTest extends OneNodeFixture {
         some.setObject(1, page.items().stream().mapToLong(User::id).toArray());
         Set<User> current = new HashSet<>(nextBatch(some.executeQuery()));
         List<User> stale = page.items().stream().filter(row -> !current.contains(row)).toList();
-        kv.transact(
-            tx -> {
-              stale.forEach(row -> users.in(tx).remove(row.id()));
-              return null;
-            });
+        kv.transact(tx -> {
+          stale.forEach(row -> users.in(tx).remove(row.id()));
+          return null;
+        });
         token = page.next();
       } while (token != null);
 
@@ -82,11 +81,10 @@ final class JdbcLoadGuideTest extends OneNodeFixture {
   /** The argument: select greatest(max(id), (select last_value from users_id_seq)) from users */
   static void continueIds(ReplicatedKv kv, long lastId) {
     Counter ids = kv.counter("ids/users"); // the name of your sequence
-    kv.transact(
-        tx -> {
-          ids.add(tx, Math.max(0, lastId - ids.get(tx)));
-          return null;
-        });
+    kv.transact(tx -> {
+      ids.add(tx, Math.max(0, lastId - ids.get(tx)));
+      return null;
+    });
   }
 
   // guide ends

@@ -136,9 +136,8 @@ final class ManualExportsTest extends OneNodeFixture {
                 Arrays.stream(command.strip().split(" ", -1))
                     .skip(1)
                     .map(word -> word.equals("kv-1:7101") ? address : word)
-                    .map(
-                        word ->
-                            word.matches("users\\..*|copy") ? dir.resolve(word).toString() : word)
+                    .map(word ->
+                        word.matches("users\\..*|copy") ? dir.resolve(word).toString() : word)
                     .toArray(String[]::new));
         assertThat(run.code()).as("%s: %s", command, run).isZero();
       } else {

@@ -58,16 +58,15 @@ final class MembersCommandsTest {
         KvNode n2 = described("n2", 1).seeds(first).start()) {
       assertThat(Run.of("add", "n2", addresses.get(1), "--at", first).err()).isEmpty();
       await()
-          .untilAsserted(
-              () -> { // a busy machine may have moved leadership
-                n1.transferLeadership("n1", Duration.ofSeconds(30));
-                Run list = Run.of("members", "--at", addresses.get(3) + "," + addresses.get(1));
-                assertThat(list.err()).isEmpty();
-                assertThat(list.out().lines())
-                    .containsExactly(
-                        "n1  " + first + "  voter    leads",
-                        "n2  " + addresses.get(1) + "  voter    follows");
-              });
+          .untilAsserted(() -> { // a busy machine may have moved leadership
+            n1.transferLeadership("n1", Duration.ofSeconds(30));
+            Run list = Run.of("members", "--at", addresses.get(3) + "," + addresses.get(1));
+            assertThat(list.err()).isEmpty();
+            assertThat(list.out().lines())
+                .containsExactly(
+                    "n1  " + first + "  voter    leads",
+                    "n2  " + addresses.get(1) + "  voter    follows");
+          });
 
       try (KvNode n3 = described("n3", 2).seeds(first).start()) {
         Run replaced = Run.of("replace", "n2", "n3", addresses.get(2), "--at", addresses.get(1));

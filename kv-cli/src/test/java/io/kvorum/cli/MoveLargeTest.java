@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.Commit;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
@@ -51,7 +50,7 @@ final class MoveLargeTest {
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
     KvNode.Builder builder =
         KvNode.builder().dataDir(folder.resolve("n1")).peer("n1", address).cluster("new");
-    Commit unused = builder.restore(backup);
+    var _ = builder.restore(backup);
     try (KvNode node = builder.start()) {
       assertThat(parts()).isEmpty();
 
@@ -86,7 +85,7 @@ final class MoveLargeTest {
         upload = upload == 0 ? sent : upload;
         checksum = UploadChecksum.next(checksum, chunk);
       }
-      long unused =
+      var _ =
           apply(store, new Request.FinishUpload(upload, KEY, chunks, value.length, checksum, 0));
       try (MvccSnapshot snapshot = store.snapshot();
           OutputStream out = Files.newOutputStream(backup)) {

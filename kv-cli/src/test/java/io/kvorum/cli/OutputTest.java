@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
 import java.io.File;
 import java.io.IOException;
@@ -39,7 +38,7 @@ final class OutputTest {
     try (KvNode node = KvNode.open(dir)) {
       node.awaitLeader(Duration.ofSeconds(30));
       for (String key : new String[] {"a", "b", "c"}) {
-        Commit unused = node.kv().put(key.getBytes(UTF_8), "x".repeat(LONG).getBytes(UTF_8));
+        var _ = node.kv().put(key.getBytes(UTF_8), "x".repeat(LONG).getBytes(UTF_8));
       }
     }
   }

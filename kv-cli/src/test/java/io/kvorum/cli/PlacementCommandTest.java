@@ -54,11 +54,11 @@ final class PlacementCommandTest {
       assertThat(placement("repair-delay", "777").code()).isZero();
       assertThat(placement("pause").code()).isZero();
       assertThat(Run.of("drain", "kv-0", "--timeout", "1", "--at", at.get(0)).code()).isOne();
-      var unused = node.backup(backups);
+      var _ = node.backup(backups);
     }
 
     KvNode.Builder restored = builder(0).dataDir(folder.resolve("restored")).cluster("second");
-    var unused = restored.restore(backups);
+    var _ = restored.restore(backups);
     try (KvNode node = restored.start()) {
       ClusterStatus status = node.cluster().status();
       assertThat(status.isPaused()).isFalse();

@@ -3,6 +3,7 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingLong;
 import static java.util.Comparator.nullsFirst;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -90,7 +91,7 @@ final class PostgresExportTest extends OneNodeFixture {
           .withComparatorForType(
               nullsFirst(comparing(ZonedDateTime::toInstant)), ZonedDateTime.class)
           .withComparatorForType(
-              nullsFirst(comparing(Period::toTotalMonths).thenComparing(Period::getDays)),
+              nullsFirst(comparingLong(Period::toTotalMonths).thenComparingInt(Period::getDays)),
               Period.class)
           .withComparatorForType(nullsFirst(Double::compare), Double.class)
           .withComparatorForType(nullsFirst(Float::compare), Float.class)

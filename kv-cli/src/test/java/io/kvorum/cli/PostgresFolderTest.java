@@ -335,11 +335,10 @@ final class PostgresFolderTest extends OneNodeFixture {
       try {
         for (int round = 0; !export.waitFor(5, TimeUnit.MILLISECONDS); round++) {
           Note last = new Note(rows - 1, "round " + round);
-          store.transact(
-              tx -> {
-                both.forEach(table -> table.in(tx).put(last));
-                return last;
-              });
+          store.transact(tx -> {
+            both.forEach(table -> table.in(tx).put(last));
+            return last;
+          });
         }
         System.out.print(Files.readString(dir.resolve("log")));
         assertThat(export.exitValue()).isZero();

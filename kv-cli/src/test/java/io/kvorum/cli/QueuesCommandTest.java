@@ -123,7 +123,7 @@ class QueuesCommandTest {
     node.kv()
         .transact(
             tx -> ids.stream().allMatch(id -> queue.in(tx).enqueueIfAbsent(id, new Mail(id))));
-    try (Workers unused = failing()) {
+    try (var _ = failing()) {
       await().atMost(PATIENCE).until(() -> queue.statistics().deadLetters() == ids.size());
     }
   }
@@ -171,7 +171,7 @@ class QueuesCommandTest {
     String blocked = queue.enqueue(new Mail("m/1"));
     assertThat(run(READER, 0, "jobs q --state dead --json --limit 205")).hasLineCount(205);
     try (AuditLines audit = new AuditLines()) {
-      try (Workers unused = failing()) {
+      try (var _ = failing()) {
         assertThat(run(MEMBER, 0, "retry q --all --json")).contains("\"retried\":210");
         await().atMost(PATIENCE).until(() -> queue.statistics().deadLetters() == 210);
       }
@@ -197,7 +197,7 @@ class QueuesCommandTest {
     List<String> ids = List.of("a", "b", "c");
     ids.forEach(id -> queue.enqueueIfAbsent(id, new Mail(id)));
     queue.enqueueIfAbsent("reminder", new Mail("r"), hour);
-    try (Workers unused = failing()) {
+    try (var _ = failing()) {
       await()
           .atMost(PATIENCE)
           .until(() -> ids.stream().allMatch(id -> queue.find(id).orElseThrow().attempts() == 1));

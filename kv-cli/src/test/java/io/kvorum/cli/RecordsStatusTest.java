@@ -98,16 +98,15 @@ class RecordsStatusTest {
         await()
             .atMost(Duration.ofMinutes(1))
             .pollInterval(Duration.ofSeconds(1))
-            .untilAsserted(
-                () ->
-                    assertThat(status().out())
-                        .containsSubsequence(
-                            "kv tables repair closed --reopen",
-                            "queue forgotten has jobs that are due, but no workers",
-                            "queue slow has a job that was due 6",
-                            "queue failing has a dead letter",
-                            "tables_and_queues: 6 examined")
-                        .doesNotContain("queue later"));
+            .untilAsserted(() ->
+                assertThat(status().out())
+                    .containsSubsequence(
+                        "kv tables repair closed --reopen",
+                        "queue forgotten has jobs that are due, but no workers",
+                        "queue slow has a job that was due 6",
+                        "queue failing has a dead letter",
+                        "tables_and_queues: 6 examined")
+                    .doesNotContain("queue later"));
       }
     }
   }
@@ -206,10 +205,8 @@ class RecordsStatusTest {
     try {
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(status().err())
-                      .contains(backups + " holds the backups", "kv restore"));
+          .untilAsserted(() ->
+              assertThat(status().err()).contains(backups + " holds the backups", "kv restore"));
     } finally {
 
       starter.join();

@@ -49,7 +49,7 @@ final class RecoverTest {
             node ->
                 node.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2))
                     .requestTimeout(Duration.ofMinutes(1)))) {
-      var unused = cluster.awaitKv().put(KEY, KEY);
+      var _ = cluster.awaitKv().put(KEY, KEY);
       cluster.awaitConverged();
       address = cluster.address("n2");
     }
@@ -206,7 +206,7 @@ final class RecoverTest {
     try (KvNode node = KvNode.open(dir)) {
       await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() >= 3);
       String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
-      var unused = node.groups().add("orders", members).awaitLeader(Duration.ofMinutes(1));
+      var _ = node.groups().add("orders", members).awaitLeader(Duration.ofMinutes(1));
       node.groups().route(Routes.all(KvGroups.FIRST));
       node.groups().move(KeyRange.prefix(KEY), "orders", Duration.ofMinutes(1));
       await().atMost(Duration.ofMinutes(1)).until(() -> node.ready().isYes());
@@ -233,7 +233,7 @@ final class RecoverTest {
     builder.get().init();
     try (KvNode node = builder.get().start()) {
       await().atMost(patience).until(() -> node.featureLevel() >= 3);
-      var unused = node.groups().add("orders", "n1=" + address).awaitLeader(patience);
+      var _ = node.groups().add("orders", "n1=" + address).awaitLeader(patience);
       node.groups().route(Routes.all(KvGroups.FIRST));
       node.groups().move(KeyRange.prefix(KEY), "orders", patience);
       await().atMost(patience).until(() -> node.ready().isYes());

@@ -87,7 +87,7 @@ final class ReopenQueueTest extends OneNodeFixture {
     String id = queue.enqueue(new Mail("x", false));
     kv.deletePrefix(bytes("orphans/live/ready/"));
     List<String> ran = new CopyOnWriteArrayList<>();
-    try (Workers unused = queue.work(1, job -> ran.add(job.id()))) {
+    try (Workers _ = queue.work(1, job -> ran.add(job.id()))) {
       assertThat(run("queues reopen orphans").code()).isZero();
       await().atMost(PATIENCE).until(() -> queue.statistics().depth() == 0);
     }
@@ -132,7 +132,7 @@ final class ReopenQueueTest extends OneNodeFixture {
                 ids.stream(), Stream.of("x", "y").map(to -> queue.enqueue(new Mail(to, false))))
             .toList();
     List<String> ran = new CopyOnWriteArrayList<>();
-    try (Workers unused = queue.work(4, job -> ran.add(job.id()))) {
+    try (Workers _ = queue.work(4, job -> ran.add(job.id()))) {
       await(stop).atMost(PATIENCE).until(() -> queue.statistics().depth() == 0);
     }
     assertThat(ran).as(stop).containsExactlyInAnyOrderElementsOf(all);
@@ -189,19 +189,17 @@ final class ReopenQueueTest extends OneNodeFixture {
   private NavigableMap<String, byte[]> keys(String name) {
     NavigableMap<String, byte[]> keys = new TreeMap<>();
     kv.scan(KeyRange.prefix(bytes(name + "/")), 1000)
-        .forEach(
-            each ->
-                keys.put(new String(each.key(), UTF_8).substring(name.length() + 1), each.value()));
+        .forEach(each ->
+            keys.put(new String(each.key(), UTF_8).substring(name.length() + 1), each.value()));
     return keys;
   }
 
   private String store(Map<String, byte[]> keys) {
     String name = "q" + ++queues;
-    return kv.transact(
-        tx -> {
-          keys.forEach((path, value) -> tx.put(bytes(name + "/" + path), value));
-          return name;
-        });
+    return kv.transact(tx -> {
+      keys.forEach((path, value) -> tx.put(bytes(name + "/" + path), value));
+      return name;
+    });
   }
 
   private Reversal close(String name) {

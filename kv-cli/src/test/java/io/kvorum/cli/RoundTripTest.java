@@ -139,14 +139,14 @@ final class RoundTripTest extends OneNodeFixture {
       delimiter = '|',
       textBlock =
           """
-      id,price,stock/1,1.200,1.234.567       | 1 1234567 1200
-      id;price/1;1,250/2;2,5                 | 1 1.250/2 2.5
-      id;stock;price/1;1,200;/2;35,000;12.99 | 1 1200/2 35000 12.99
-      id,day/1,01-05-2024/2,25-12-2023       | 1 2024-05-01/2 2023-12-25
-      id,rate/1,inf/2,-inf/3,nan             | 1 Infinity/2 -Infinity/3 NaN
-      id,pause/1,36:00:00                    | 1 PT36H
-      id, note/1, Ann                        | 1 Ann
-      """)
+          id,price,stock/1,1.200,1.234.567       | 1 1234567 1200
+          id;price/1;1,250/2;2,5                 | 1 1.250/2 2.5
+          id;stock;price/1;1,200;/2;35,000;12.99 | 1 1200/2 35000 12.99
+          id,day/1,01-05-2024/2,25-12-2023       | 1 2024-05-01/2 2023-12-25
+          id,rate/1,inf/2,-inf/3,nan             | 1 Infinity/2 -Infinity/3 NaN
+          id,pause/1,36:00:00                    | 1 PT36H
+          id, note/1, Ann                        | 1 Ann
+          """)
   void theWholeFileDecides(String file, String values) throws IOException {
     Run run = load(file.replace('/', '\n'));
     assertThat(shown()).as(run.err()).isEqualTo(values);
@@ -154,19 +154,18 @@ final class RoundTripTest extends OneNodeFixture {
 
   private String shown() {
     return rows(items).stream()
-        .map(
-            row ->
-                Stream.of(
-                        row.id(),
-                        row.stock(),
-                        row.price(),
-                        row.day(),
-                        row.rate(),
-                        row.note(),
-                        row.pause())
-                    .filter(Objects::nonNull)
-                    .map(String::valueOf)
-                    .collect(joining(" ")))
+        .map(row ->
+            Stream.of(
+                    row.id(),
+                    row.stock(),
+                    row.price(),
+                    row.day(),
+                    row.rate(),
+                    row.note(),
+                    row.pause())
+                .filter(Objects::nonNull)
+                .map(String::valueOf)
+                .collect(joining(" ")))
         .collect(joining("/"));
   }
 
@@ -175,14 +174,14 @@ final class RoundTripTest extends OneNodeFixture {
       delimiter = '|',
       textBlock =
           """
-      id,price,stock/1,15.000,2.000         | line 2: field stock | --decimal
-      "id","price","stock"/1,15.000,2.000   | line 2: field stock | --decimal
-      id,price/1,1.250                      | line 2: field price | --decimal
-      id;price/1;2,5/2;2.5                  | line 3: field price | decimal mark
-      "id";"price"/1;1.250/2;2,5            | line 3: field price | decimal mark
-      id,day/1,1-May-24                     | two digits          | 2030-01-31
-      id,price/1,nan                        | line 2: field price | not a valid
-      """)
+          id,price,stock/1,15.000,2.000         | line 2: field stock | --decimal
+          "id","price","stock"/1,15.000,2.000   | line 2: field stock | --decimal
+          id,price/1,1.250                      | line 2: field price | --decimal
+          id;price/1;2,5/2;2.5                  | line 3: field price | decimal mark
+          "id";"price"/1;1.250/2;2,5            | line 3: field price | decimal mark
+          id,day/1,1-May-24                     | two digits          | 2030-01-31
+          id,price/1,nan                        | line 2: field price | not a valid
+          """)
   void whatTheFileLeavesOpenIsRefused(String file, String place, String cause) throws IOException {
     Run run = load(file.replace('/', '\n'));
     assertThat(run.err()).contains(place, cause);

@@ -276,12 +276,11 @@ class RowFilesTest {
     Table<String, Customer> table = customers(name);
     done(loadSheet(sheet -> {}));
     assertRefused(
-        loadSheet(
-            sheet -> {
-              sheet.formula(1, 1, "1+1");
-              sheet.value(1, 4, 1.2e18);
-              sheet.style(1, 6).format("d-mmm").set();
-            }),
+        loadSheet(sheet -> {
+          sheet.formula(1, 1, "1+1");
+          sheet.value(1, 4, 1.2e18);
+          sheet.style(1, 6).format("d-mmm").set();
+        }),
         "line 2: field note",
         "a formula",
         "more digits",
@@ -296,13 +295,13 @@ class RowFilesTest {
     assertRefused(
         load(
             """
-        id;visits;active;balance;born;lastSeen;plan
-        a;1;true;;;;
-        b;x;perhaps;;2030-02-30;;GOLD
-        c;1,2E+15;true;1.234;01/02/2030;2030-01-01 10:00;
-        a;2;true;;;;
-        ;1;true;;;;
-        """),
+            id;visits;active;balance;born;lastSeen;plan
+            a;1;true;;;;
+            b;x;perhaps;;2030-02-30;;GOLD
+            c;1,2E+15;true;1.234;01/02/2030;2030-01-01 10:00;
+            a;2;true;;;;
+            ;1;true;;;;
+            """),
         "line 3: field visits",
         "line 3: field active",
         "line 3: field born",

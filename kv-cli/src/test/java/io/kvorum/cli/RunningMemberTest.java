@@ -11,7 +11,6 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.KvNode;
@@ -67,7 +66,7 @@ final class RunningMemberTest {
     long end = LogTime.millisOf(put.timestamp()) + HOUR.toMillis();
     put(bytes("lasting"), "2");
     try (Lease lease = Lease.open(node.kv(), HOUR);
-        HeldLock unused = lease.lock("billing", HOUR)) {
+        var _ = lease.lock("billing", HOUR)) {
       await().until(() -> node.featureLevel() >= 3);
       lease.register(node.kv().map("services/", Codec.utf8(), Codec.utf8()), "a", "up");
       assertThat(kv("export", "--without-expiries", file("plain.jsonl")).err())
@@ -164,7 +163,7 @@ final class RunningMemberTest {
   @Tag("gate")
   void aLargeValueIsStreamedAndNothingElseIsSaid() throws Exception {
     String text = "\ud83d\ude00\u00fc.".repeat(400_000); // characters lie across the pieces
-    Commit unused = node.kv().putStream(bytes("large"), new ByteArrayInputStream(bytes(text)));
+    var _ = node.kv().putStream(bytes("large"), new ByteArrayInputStream(bytes(text)));
     assertThat(kv("get", "large").out().equals(text + System.lineSeparator())).isTrue();
     String base64 = Base64.getEncoder().encodeToString(bytes(text));
     String json = "{\"key\":\"large\",\"value_base64\":\"" + base64 + "\"}";
@@ -194,7 +193,7 @@ final class RunningMemberTest {
   private static void closeAll(ServerSocket server) {
     while (!server.isClosed()) {
       try (Socket connection = server.accept()) {
-        int unused = connection.getInputStream().read();
+        var _ = connection.getInputStream().read();
       } catch (IOException e) {
         // The test is over, or the caller has gone.
       }
@@ -211,7 +210,7 @@ final class RunningMemberTest {
   }
 
   private void put(byte[] key, String value) {
-    Commit unused = node.kv().write(List.of(Mutation.put(key, bytes(value))));
+    var _ = node.kv().write(List.of(Mutation.put(key, bytes(value))));
   }
 
   private long expireAt(String key) {

@@ -4,7 +4,6 @@ package io.kvorum.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +27,7 @@ final class ShellTest {
     data = folder.resolve("data");
     try (KvNode node = KvNode.open(data)) {
       node.awaitLeader(Duration.ofSeconds(30));
-      Commit unused = node.kv().put("@key".getBytes(UTF_8), "its value".getBytes(UTF_8));
+      var _ = node.kv().put("@key".getBytes(UTF_8), "its value".getBytes(UTF_8));
     }
   }
 

@@ -60,11 +60,10 @@ final class SlowExportTest {
         await()
             .during(RETENTION.multipliedBy(3))
             .atMost(PATIENCE)
-            .until(
-                () -> {
-                  notes.put(new Note(ROWS, "meanwhile"));
-                  return export.isAlive();
-                });
+            .until(() -> {
+              notes.put(new Note(ROWS, "meanwhile"));
+              return export.isAlive();
+            });
         assertThat(kv.get(MARK, begun)).isEqualTo(MARK);
         String rest = new String(export.getInputStream().readAllBytes(), UTF_8);
 
@@ -72,10 +71,9 @@ final class SlowExportTest {
         assertThat(rest.replace("x", "")).contains("before").doesNotContain("meanwhile");
         await()
             .atMost(PATIENCE)
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> kv.get(MARK, begun))
-                        .isInstanceOf(ReadTimestampCompactedException.class));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> kv.get(MARK, begun))
+                    .isInstanceOf(ReadTimestampCompactedException.class));
       } finally {
         export.destroyForcibly();
       }

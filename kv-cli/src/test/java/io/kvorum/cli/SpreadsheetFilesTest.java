@@ -141,28 +141,28 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       delimiter = '|',
       textBlock =
           """
-      note   | 007        | "7"
-      note   | 007        | seven
-      note   | high       | 7
-      note   | INV-10     | INV-11
-      note   | Room 12    | Room 13
-      note   | 1-2        | 2 pcs
-      note   | 1/2        | 1 cup
-      note   | high       | 4.50E+00
-      note   | high       | "1,2E+15"
-      note   | why        | why?
-      amount | 1234567.89 | 1.24E+06
-      amount | 3          | 4.50E+00
-      amount | 1.085      | 1.09
-      amount | 1.25       | 1.2500
-      amount | 1.25       | 1250
-      amount | 1.085      | "1085"
-      rate   | 1.0E-12    | 0
-      count  | 1234567891 | 1234567890
-      opens  | 23:59:59.999 | 00:00
-      seen   | 2030-01-02T23:59:59.999    | 2030-01-03T00:00:00.000
-      seen   | 2030-01-02T23:59:59.999999 | 2030-01-03T00:00:00
-      """)
+          note   | 007        | "7"
+          note   | 007        | seven
+          note   | high       | 7
+          note   | INV-10     | INV-11
+          note   | Room 12    | Room 13
+          note   | 1-2        | 2 pcs
+          note   | 1/2        | 1 cup
+          note   | high       | 4.50E+00
+          note   | high       | "1,2E+15"
+          note   | why        | why?
+          amount | 1234567.89 | 1.24E+06
+          amount | 3          | 4.50E+00
+          amount | 1.085      | 1.09
+          amount | 1.25       | 1.2500
+          amount | 1.25       | 1250
+          amount | 1.085      | "1085"
+          rate   | 1.0E-12    | 0
+          count  | 1234567891 | 1234567890
+          opens  | 23:59:59.999 | 00:00
+          seen   | 2030-01-02T23:59:59.999    | 2030-01-03T00:00:00.000
+          seen   | 2030-01-02T23:59:59.999999 | 2030-01-03T00:00:00
+          """)
   void anEditIsStored(String field, String before, String after) throws IOException {
     assertThat(load("samples --decimal point", "id," + field + "\nnew,\"" + before + "\"").code())
         .isZero();
@@ -175,32 +175,32 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
       delimiter = '|',
       textBlock =
           """
-      note   | 1.5.              | 01.05.27
-      note   | 1.2.3             | 01.02.03
-      note   | 1/2/2030 10:00:15 | 01/02/30 10:00 AM
-      note   | 2030-1-2 10:00    | 2030-01-02 10:00:00
-      note   | 2030-01-02        | 1/2/2030
-      note   | 2030-01-02        | 47485
-      note   | 2027-03           | Mar-27
-      note   | 2027-03           | 03/01/27
-      note   | 3/2027            | 01.03.2027
-      note   | 1/2               | 02-Jan
-      note   | 1.10              | 01. Okt
-      note   | 5-1               | 05-sty
-      note   | 3-12              | 03-DEC
-      note   | 1234567           | 1.23E+06
-      amount | 1234567.89        | 1.23E+06
-      note   | 12:30:15.5        | 12:30:15.50
-      amount | 1.250             | 1250
-      amount | 1234567890123456  | 1.23457E+15
-      rate   | 0.001             | 1
-      rate   | 0.123456789012    | 0.123456789
-      note   | 10%               | 11%
-      note   | 5 pm              | 05:00:00 PM
-      note   | SEPT2             | 2-Sep
-      note   | true              | TRUE
-      seen   | 2030-01-02T10:00:15 | 2030-01-02 10:00
-      """)
+          note   | 1.5.              | 01.05.27
+          note   | 1.2.3             | 01.02.03
+          note   | 1/2/2030 10:00:15 | 01/02/30 10:00 AM
+          note   | 2030-1-2 10:00    | 2030-01-02 10:00:00
+          note   | 2030-01-02        | 1/2/2030
+          note   | 2030-01-02        | 47485
+          note   | 2027-03           | Mar-27
+          note   | 2027-03           | 03/01/27
+          note   | 3/2027            | 01.03.2027
+          note   | 1/2               | 02-Jan
+          note   | 1.10              | 01. Okt
+          note   | 5-1               | 05-sty
+          note   | 3-12              | 03-DEC
+          note   | 1234567           | 1.23E+06
+          amount | 1234567.89        | 1.23E+06
+          note   | 12:30:15.5        | 12:30:15.50
+          amount | 1.250             | 1250
+          amount | 1234567890123456  | 1.23457E+15
+          rate   | 0.001             | 1
+          rate   | 0.123456789012    | 0.123456789
+          note   | 10%               | 11%
+          note   | 5 pm              | 05:00:00 PM
+          note   | SEPT2             | 2-Sep
+          note   | true              | TRUE
+          seen   | 2030-01-02T10:00:15 | 2030-01-02 10:00
+          """)
   void aConversionIsRefusedUntilTheNamedStepConfirmsIt(String field, String before, String after)
       throws IOException {
     String start = "id," + field + "\nnew,";

@@ -44,11 +44,10 @@ final class TableService {
 
   static void fill(
       ReplicatedKv kv, Table<Long, User> table, int rows, Function<Integer, User> row) {
-    kv.transact(
-        tx -> {
-          IntStream.range(0, rows).forEach(id -> table.in(tx).put(row.apply(id)));
-          return null;
-        });
+    kv.transact(tx -> {
+      IntStream.range(0, rows).forEach(id -> table.in(tx).put(row.apply(id)));
+      return null;
+    });
   }
 
   static User user(int id) {
@@ -69,20 +68,19 @@ final class TableService {
             "email",
             Comparator.comparing(Member::email),
             "town",
-            Comparator.comparing(Member::town).thenComparing(Member::points),
+            Comparator.comparing(Member::town).thenComparingInt(Member::points),
             "code",
             Comparator.comparing((Member row) -> Objects.toString(row.code(), "")))
-        .forEach(
-            (index, order) ->
-                assertThat(
-                        table
-                            .entriesBy(index)
-                            .with(snapshot)
-                            .map(KvEntry::getValue)
-                            .page(null, scan.size() + 1)
-                            .items())
-                    .as(index)
-                    .isEqualTo(scan.stream().sorted(order).toList()));
+        .forEach((index, order) ->
+            assertThat(
+                    table
+                        .entriesBy(index)
+                        .with(snapshot)
+                        .map(KvEntry::getValue)
+                        .page(null, scan.size() + 1)
+                        .items())
+                .as(index)
+                .isEqualTo(scan.stream().sorted(order).toList()));
     assertThat(kv.entries(KeyRange.prefix(bytes(name + "/index/"))).with(snapshot).count())
         .isEqualTo(3L * scan.size());
   }

@@ -90,11 +90,10 @@ final class TablesAccessTest {
               "2@",
               "tables check t",
               "stale entry")
-          .forEach(
-              (line, text) -> {
-                Run run = as.apply("reader", line);
-                assertThat(run.out()).as(run.err()).contains(text);
-              });
+          .forEach((line, text) -> {
+            Run run = as.apply("reader", line);
+            assertThat(run.out()).as(run.err()).contains(text);
+          });
       for (String line :
           List.of(
               "tables repair t",

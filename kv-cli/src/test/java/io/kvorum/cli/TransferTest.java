@@ -4,7 +4,6 @@ package io.kvorum.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.raft.KvNode;
@@ -47,7 +46,7 @@ class TransferTest {
     try (KvNode node = KvNode.open(data)) {
       node.awaitLeader(Duration.ofSeconds(30));
       for (KeyValue entry : entries) {
-        Commit unused = node.kv().put(entry.key(), entry.value());
+        var _ = node.kv().put(entry.key(), entry.value());
       }
     }
     for (String name : List.of("all.csv", "all.tsv", "all.jsonl", "all.xlsx")) {

@@ -66,11 +66,10 @@ final class UndoFromBackupsTest {
       await().atMost(PATIENCE).until(() -> !clear.position().isAfter(kept.reached()));
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(
-                          () -> kv.get(bytes("m/ttl"), ReadOptions.at(clear.timestamp() - 1)))
-                      .isInstanceOf(ReadTimestampCompactedException.class));
+          .untilAsserted(() ->
+              assertThatThrownBy(
+                      () -> kv.get(bytes("m/ttl"), ReadOptions.at(clear.timestamp() - 1)))
+                  .isInstanceOf(ReadTimestampCompactedException.class));
       List<String> undo =
           List.of(
               "undo",

@@ -137,14 +137,13 @@ final class UndoImportTest extends OneNodeFixture {
     TableService.fill(kv, table, 600, TableService::user);
     AtomicBoolean isOver = new AtomicBoolean();
     CompletableFuture<Integer> inserted =
-        CompletableFuture.supplyAsync(
-            () -> {
-              int count = 0;
-              while (!isOver.get()) {
-                table.insert(user(10_000 + count++));
-              }
-              return count;
-            });
+        CompletableFuture.supplyAsync(() -> {
+          int count = 0;
+          while (!isOver.get()) {
+            table.insert(user(10_000 + count++));
+          }
+          return count;
+        });
     String messages;
     try {
       messages =

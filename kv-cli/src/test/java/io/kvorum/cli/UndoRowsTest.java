@@ -58,20 +58,19 @@ final class UndoRowsTest extends OneNodeFixture {
       List<Long> moments = new ArrayList<>();
       for (int shift :
           List.of(0, 2, 4)) { // every sequence of three states, each absent or one of three values
-        kv.transact(
-            tx -> {
-              for (long id = 0; id < 64; id++) {
-                long state = (id >> shift) & 3;
-                if (state == 0) {
-                  table.in(tx).remove(id);
-                  map.in(tx).remove(id);
-                } else {
-                  table.in(tx).put(new User(id, id + "@" + state, "c" + state));
-                  map.in(tx).put(id, id + "@" + state);
-                }
-              }
-              return null;
-            });
+        kv.transact(tx -> {
+          for (long id = 0; id < 64; id++) {
+            long state = (id >> shift) & 3;
+            if (state == 0) {
+              table.in(tx).remove(id);
+              map.in(tx).remove(id);
+            } else {
+              table.in(tx).put(new User(id, id + "@" + state, "c" + state));
+              map.in(tx).put(id, id + "@" + state);
+            }
+          }
+          return null;
+        });
         moments.add(kv.readTimestamp());
       }
       Table<Long, Member> running = second(kv, name);
@@ -231,13 +230,11 @@ final class UndoRowsTest extends OneNodeFixture {
 
     assertThat(run(0, undo).err()).contains("this one stops it");
 
-    assertThatThrownBy(
-            () ->
-                kv.transact(
-                    tx -> {
-                      earlier.checkOwner(tx);
-                      return null;
-                    }))
+    assertThatThrownBy(() ->
+            kv.transact(tx -> {
+              earlier.checkOwner(tx);
+              return null;
+            }))
         .hasMessageContaining("taken over");
     assertThatThrownBy(() -> earlier.open(defect -> {})).hasMessageContaining("taken over");
     assertThat(table.getBy("email", "1@")).isEqualTo(user(1));

@@ -15,7 +15,6 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.records.DuplicateKeyException;
@@ -192,12 +191,11 @@ final class UndoTest {
               List.of("deleted", "hot", "large", "replaced").forEach(key -> map.put(key, "racer"));
               kv.putStream(bytes("raced/was-large"), other.stream());
               writers.add(
-                  CompletableFuture.runAsync(
-                      () -> {
-                        while (writes.get()) {
-                          map.put("hot", "racer");
-                        }
-                      }));
+                  CompletableFuture.runAsync(() -> {
+                    while (writes.get()) {
+                      map.put("hot", "racer");
+                    }
+                  }));
             },
             "undo",
             at,
@@ -230,13 +228,12 @@ final class UndoTest {
   void aStreamLosesToAWriteInItsLastMoment() {
     byte[] key = bytes("last/moment");
     for (GeneratedValue value : List.of(LARGE, new GeneratedValue(3, 100))) {
-      assertThatThrownBy(
-              () ->
-                  ((KvClient) kv)
-                      .putStreamIfUnchanged(
-                          new Mutation.Put(key, new byte[0], 0),
-                          value.stream(),
-                          () -> kv.put(key, bytes("racer")).timestamp() - 1))
+      assertThatThrownBy(() ->
+              ((KvClient) kv)
+                  .putStreamIfUnchanged(
+                      new Mutation.Put(key, new byte[0], 0),
+                      value.stream(),
+                      () -> kv.put(key, bytes("racer")).timestamp() - 1))
           .isInstanceOf(WriteConflictException.class);
       assertThat(kv.get(key)).isEqualTo(bytes("racer"));
     }
@@ -248,7 +245,7 @@ final class UndoTest {
     kv.put(bytes("kvorum.short"), bytes("x"), Duration.ofSeconds(2));
     long before;
     try (Lease lease = Lease.open(kv, PATIENCE);
-        HeldLock unused = lease.lock("job", PATIENCE)) {
+        var _ = lease.lock("job", PATIENCE)) {
       before = kv.put(bytes("kvorum.mine"), bytes("x"), Duration.ofHours(1)).timestamp();
     }
     await().atMost(PATIENCE).until(() -> !kv.exists(bytes("kvorum.short")));
@@ -375,24 +372,22 @@ final class UndoTest {
   @Test
   void aProducerIsRefusedDuringTheUndoOfItsQueue() {
     WorkQueue<User> jobs = WorkQueue.builder("busy", User.class).open(kv);
-    kv.transact(
-        tx -> {
-          IntStream.range(0, 500).forEach(id -> jobs.in(tx).enqueue(new User(id, "old")));
-          return true;
-        });
+    kv.transact(tx -> {
+      IntStream.range(0, 500).forEach(id -> jobs.in(tx).enqueue(new User(id, "old")));
+      return true;
+    });
     String before = "--timestamp=" + (kv.deletePrefix(bytes("busy/")).timestamp() - 1);
     AtomicBoolean writes = new AtomicBoolean(true);
     CompletableFuture<Void> producer =
-        CompletableFuture.runAsync(
-            () -> {
-              while (writes.get()) {
-                try {
-                  jobs.enqueue(new User(0, "new"));
-                } catch (SchemaException closed) {
-                  return;
-                }
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (writes.get()) {
+            try {
+              jobs.enqueue(new User(0, "new"));
+            } catch (SchemaException closed) {
+              return;
+            }
+          }
+        });
     Run run = Run.of("undo", at, "--prefix=busy/", before, "--yes", "--overwrite");
     writes.set(false);
     producer.join();
@@ -407,7 +402,7 @@ final class UndoTest {
         WorkQueue.builder("again", User.class).lease(Duration.ofSeconds(6)).open(kv);
     CountDownLatch proceed = new CountDownLatch(1);
     List<Long> ran = new CopyOnWriteArrayList<>();
-    try (Workers unused =
+    try (Workers _ =
         jobs.work(
             2,
             job -> {
@@ -493,12 +488,11 @@ final class UndoTest {
             "there is no backup",
             "--prefix=a --temp-dir=/no/such/folder " + now,
             "no temporary folder")
-        .forEach(
-            (options, message) -> {
-              Run run = Run.of(words(List.of("undo", at, "--yes"), options.split(" ", -1)));
-              assertThat(run.err()).contains(message);
-              assertThat(run.code()).as(options).isEqualTo(2);
-            });
+        .forEach((options, message) -> {
+          Run run = Run.of(words(List.of("undo", at, "--yes"), options.split(" ", -1)));
+          assertThat(run.err()).contains(message);
+          assertThat(run.code()).as(options).isEqualTo(2);
+        });
   }
 
   private Table<Long, User> table(String name) {
@@ -518,11 +512,10 @@ final class UndoTest {
   private Map<String, String> entries(String prefix) {
     Map<String, String> found = new TreeMap<>();
     kv.scan(KeyRange.prefix(bytes(prefix)), 10_000)
-        .forEach(
-            entry ->
-                found.put(
-                    new String(entry.key(), UTF_8).substring(prefix.length()),
-                    entry.isLarge() ? "large" : new String(entry.value(), UTF_8)));
+        .forEach(entry ->
+            found.put(
+                new String(entry.key(), UTF_8).substring(prefix.length()),
+                entry.isLarge() ? "large" : new String(entry.value(), UTF_8)));
     return found;
   }
 

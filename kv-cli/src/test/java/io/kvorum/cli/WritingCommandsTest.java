@@ -173,19 +173,18 @@ final class WritingCommandsTest {
 
   private FutureTask<?> serve(AtomicInteger writes, LongConsumer write) {
     Random own = new Random(random.nextLong());
-    return start(
-        () -> {
-          while (isServing) {
-            try {
-              write.accept(own.nextInt(BUSY_ROWS));
-              writes.incrementAndGet();
-            } catch (SchemaException e) {
-              assertThat(e).hasMessageContaining("kv undo is writing");
-            }
-            Thread.sleep(30); // limits the load
-          }
-          return true;
-        });
+    return start(() -> {
+      while (isServing) {
+        try {
+          write.accept(own.nextInt(BUSY_ROWS));
+          writes.incrementAndGet();
+        } catch (SchemaException e) {
+          assertThat(e).hasMessageContaining("kv undo is writing");
+        }
+        Thread.sleep(30); // limits the load
+      }
+      return true;
+    });
   }
 
   private static FutureTask<?> start(Callable<?> work) {
@@ -244,7 +243,7 @@ final class WritingCommandsTest {
         Run last = run("queues", "reopen", "q");
         expect(turn.isInterrupted() && last.err().contains("already open") ? 2 : 0, last);
         assertThat(queue.statistics().depth()).isEqualTo(depth);
-        try (var unused = WorkQueue.builder("q", User.class).open(kv).work(8, job -> {})) {
+        try (var _ = WorkQueue.builder("q", User.class).open(kv).work(8, job -> {})) {
           await().atMost(PATIENCE).until(() -> queue.statistics().depth() == 0);
         }
       }
@@ -266,16 +265,13 @@ final class WritingCommandsTest {
     List<String> undo =
         new ArrayList<>(List.of("undo", "--yes", "--prefix=t/", "--timestamp=" + now()));
     int shift = 1 + random.nextInt(before.size() / 2);
-    kv.transact(
-        tx -> {
-          before.forEach(row -> older.in(tx).remove(row.id()));
-          for (int i = shift; i < before.size() && step != Step.UNDO; i++) {
-            older
-                .in(tx)
-                .insert(new User(before.get(i).id(), before.get(i - shift).email(), "WRONG"));
-          }
-          return null;
-        });
+    kv.transact(tx -> {
+      before.forEach(row -> older.in(tx).remove(row.id()));
+      for (int i = shift; i < before.size() && step != Step.UNDO; i++) {
+        older.in(tx).insert(new User(before.get(i).id(), before.get(i - shift).email(), "WRONG"));
+      }
+      return null;
+    });
     if (step == Step.UNDO_UNTIL || step == Step.UNDO_BOTH) {
       undo.add("--until=" + now());
     }
@@ -287,7 +283,7 @@ final class WritingCommandsTest {
 
   private void buryJobs() {
     IntStream.range(0, 5).forEach(id -> queue.enqueue(user(id)));
-    try (var unused =
+    try (var _ =
         queue.work(
             2,
             job -> {

@@ -70,11 +70,9 @@ class WithoutRocksDbTest {
   @TestFactory
   Stream<DynamicTest> theContractHolds() {
     return ReplicatedKvContract.promises().stream()
-        .map(
-            promise ->
-                DynamicTest.dynamicTest(
-                    promise.words(),
-                    () -> promise.check(List.of(client.kv()), promise.words() + "/")));
+        .map(promise ->
+            DynamicTest.dynamicTest(
+                promise.words(), () -> promise.check(List.of(client.kv()), promise.words() + "/")));
   }
 
   @Test

@@ -48,13 +48,13 @@ final class LogFsyncs implements StateMachine.DataApi {
   @Override
   public CompletableFuture<Void> flush(long index) {
     writer = Thread.currentThread();
-    CompletableFuture<Void> unused = before.flush(index);
+    var _ = before.flush(index);
     return new Fsync(index, System.nanoTime());
   }
 
   @Override
   public CompletableFuture<Void> truncate(long index) {
-    CompletableFuture<Void> unused = before.truncate(index);
+    var _ = before.truncate(index);
     synchronized (this) {
       return new Truncation(++truncationsAsked);
     }
@@ -105,7 +105,7 @@ final class LogFsyncs implements StateMachine.DataApi {
 
     private Truncation(long number) {
       this.number = number;
-      boolean unused = complete(null);
+      var _ = complete(null);
     }
 
     @Override
@@ -126,7 +126,7 @@ final class LogFsyncs implements StateMachine.DataApi {
     private Fsync(long index, long begin) {
       this.index = index;
       this.begin = begin;
-      boolean unused = complete(null);
+      var _ = complete(null);
     }
 
     @Override

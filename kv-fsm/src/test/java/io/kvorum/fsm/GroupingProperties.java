@@ -100,9 +100,8 @@ final class GroupingProperties {
   @Provide
   Arbitrary<List<ByteString>> commands() {
     return Combinators.combine(Arbitraries.longs(), Arbitraries.integers().between(1, 30))
-        .as(
-            (seed, count) ->
-                Universe.commands(seed, count).stream().map(GroupingProperties::bytes).toList());
+        .as((seed, count) ->
+            Universe.commands(seed, count).stream().map(GroupingProperties::bytes).toList());
   }
 
   private static ByteString bytes(Command command) {

@@ -68,13 +68,12 @@ final class KvStateMachineTest {
         checks.add(
             replica
                 .hand(i, put(i))
-                .thenAccept(
-                    reply -> {
-                      completed.add(reply.position().index());
-                      assertThat(store.getAt(key, MvccStore.LATEST)).isEqualTo(key);
-                      assertThat(replica.applied.get(replica.applied.size() - 1).index())
-                          .isGreaterThanOrEqualTo(reply.position().index());
-                    }));
+                .thenAccept(reply -> {
+                  completed.add(reply.position().index());
+                  assertThat(store.getAt(key, MvccStore.LATEST)).isEqualTo(key);
+                  assertThat(replica.applied.get(replica.applied.size() - 1).index())
+                      .isGreaterThanOrEqualTo(reply.position().index());
+                }));
       }
       assertThat(completed).isEmpty();
       listening.countDown();

@@ -30,7 +30,7 @@ final class LogFsyncsTest {
 
   /* As Ratis does it: the state machine first, then the file, then the state machine's answer. */
   private void fsync(long index) throws Exception {
-    Object unused = fsyncs.flush(index).get();
+    var _ = fsyncs.flush(index).get();
   }
 
   @Test
@@ -71,7 +71,7 @@ final class LogFsyncsTest {
 
   @Test
   void whatIsAskedBeforeTheFsyncIsNotTakenForItsEnd() throws Exception {
-    Object unused = fsyncs.flush(5).get(1, TimeUnit.SECONDS);
+    var _ = fsyncs.flush(5).get(1, TimeUnit.SECONDS);
     assertThat(fsyncs.endOf(5, NOT_YET)).isEqualTo(NOT_YET);
     assertThat(told).isEmpty();
   }

@@ -43,7 +43,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Timeout;
@@ -125,14 +124,12 @@ final class SingleServerTest {
                 .build();
         // Not at once: an entry of Ratis's own may follow, and what is applied does not count.
         Awaitility.await()
-            .untilAsserted(
-                () -> {
-                  TransactionContext unused =
-                      replica.machine.startTransaction(entry, RaftPeerRole.FOLLOWER);
-                  long begin = System.nanoTime();
-                  replica.machine.data().flush(committed).join();
-                  assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(HELD_BACK);
-                });
+            .untilAsserted(() -> {
+              var _ = replica.machine.startTransaction(entry, RaftPeerRole.FOLLOWER);
+              long begin = System.nanoTime();
+              replica.machine.data().flush(committed).join();
+              assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(HELD_BACK);
+            });
       }
       assertThat(replica.failures).isEmpty();
     }
@@ -155,18 +152,17 @@ final class SingleServerTest {
       RaftLog log = server.getDivision(GROUP).getRaftLog();
       long before = log.getLastCommittedIndex();
       for (int i = 1; i <= 5; i++) {
-        CompletableFuture<RaftClientReply> unused = sendAsync(server, put(i));
+        var _ = sendAsync(server, put(i));
       }
       Awaitility.await().until(() -> log.getLastCommittedIndex() >= before + 5);
       CompletableFuture<Void> closed =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  server.close();
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              server.close();
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
       Awaitility.await().until(SingleServerTest::isWaitingForTheRest);
       closing.countDown();
       assertThat(closed).succeedsWithin(Duration.ofSeconds(30));

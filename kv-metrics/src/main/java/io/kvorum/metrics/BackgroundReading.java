@@ -3,7 +3,6 @@ package io.kvorum.metrics;
 
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.StackReserve;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -26,7 +25,7 @@ final class BackgroundReading<T> {
   private final Callable<T> source;
   private final long freshNanos;
   private final boolean bridgesSlowReads;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private @Nullable FutureTask<T> read;
@@ -45,7 +44,7 @@ final class BackgroundReading<T> {
 
   /** NaN if there is no result. */
   double value(ToDoubleFunction<T> part) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       StackReserve.checkStep();
       long now = System.nanoTime();
       if (read == null || (read.isDone() && now - begunAt > freshNanos)) {

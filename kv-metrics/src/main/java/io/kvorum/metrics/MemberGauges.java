@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
@@ -14,7 +13,7 @@ import java.util.Set;
  */
 final class MemberGauges {
 
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
   private final Readings readings;
   private final Meters meters;
   // Guarded by mutex.
@@ -26,7 +25,7 @@ final class MemberGauges {
   }
 
   void register() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       Set<String> members = readings.newest().raft().behind().keySet();
       if (members.equals(known.keySet())) {
         return;
@@ -51,10 +50,9 @@ final class MemberGauges {
         "Committed entries that a member lacks, as far as this replica has heard",
         null,
         Tags.of("member", member),
-        readings.number(
-            s -> {
-              register();
-              return s.raft().behind().get(member);
-            }));
+        readings.number(s -> {
+          register();
+          return s.raft().behind().get(member);
+        }));
   }
 }

@@ -79,7 +79,7 @@ final class Meters {
   }
 
   void seconds(String name, String description, Supplier<Number> value) {
-    Gauge unused =
+    var _ =
         kept(
             TimeGauge.builder(name, value, TimeUnit.SECONDS)
                 .description(description)
@@ -96,7 +96,7 @@ final class Meters {
 
   <T> void counter(
       String name, String description, Tags more, T counted, ToDoubleFunction<T> count) {
-    FunctionCounter unused =
+    var _ =
         kept(
             FunctionCounter.builder(name, counted, count)
                 .description(description)
@@ -107,8 +107,7 @@ final class Meters {
   /* Returns all tags of a new meter, and removes any meter with that name and those tags. */
   private Tags vacant(String name, Tags more) {
     Tags all = tags.and(more);
-    Meter unused =
-        registry.removeByPreFilterId(new Meter.Id(name, all, null, null, Meter.Type.OTHER));
+    var _ = registry.removeByPreFilterId(new Meter.Id(name, all, null, null, Meter.Type.OTHER));
     return all;
   }
 
@@ -119,11 +118,12 @@ final class Meters {
   }
 
   /* Another meter may have replaced this meter since. */
+  @SuppressWarnings("ReferenceEquality")
   private void unregister(Meter meter) {
     Meter.Id id = meter.getId();
     if (registry.find(id.getName()).tags(id.getTags()).meters().stream()
         .anyMatch(each -> each == meter)) {
-      Meter unused = registry.remove(meter);
+      var _ = registry.remove(meter);
     }
   }
 
@@ -140,6 +140,6 @@ final class Meters {
 
   /** A gauge without a unit or further tags. */
   void gauge(String name, String description, Supplier<Number> value) {
-    Gauge unused = gauge(name, description, null, Tags.empty(), value);
+    var _ = gauge(name, description, null, Tags.empty(), value);
   }
 }

@@ -5,7 +5,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ReadCounts;
 import io.kvorum.api.internal.StoreInternals;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -29,7 +28,7 @@ final class Readings {
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Measured replica;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private Reading newest;
@@ -52,7 +51,7 @@ final class Readings {
   }
 
   private Reading recent() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (!closed && System.nanoTime() - readAt > FRESH_NANOS) {
         try {
           newest = read();
@@ -107,7 +106,7 @@ final class Readings {
   }
 
   private boolean isClosed() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return closed;
     }
   }

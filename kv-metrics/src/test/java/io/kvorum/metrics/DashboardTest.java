@@ -50,21 +50,19 @@ class DashboardTest {
     assertThat(METRIC.matcher(alerts.replace(CERTIFICATE, "")).results())
         .allSatisfy(found -> assertThat(there).contains(found.group()));
     assertThat(there)
-        .allSatisfy(
-            metric -> {
-              String family = metric.replaceAll("_(bucket|count|sum|max)$", "");
-              assertThat(asked).anyMatch(shown -> shown.startsWith(family));
-            });
+        .allSatisfy(metric -> {
+          String family = metric.replaceAll("_(bucket|count|sum|max)$", "");
+          assertThat(asked).anyMatch(shown -> shown.startsWith(family));
+        });
   }
 
   @Test
   void clustersInDifferentNamespacesAreNeverMerged() throws Exception {
     assertThat(expressions())
-        .allSatisfy(
-            expression ->
-                assertThat(expression)
-                    .contains("namespace=~\"$namespace\"")
-                    .doesNotContainPattern("\\b(by|on|sum|max) ?\\((?!namespace)"));
+        .allSatisfy(expression ->
+            assertThat(expression)
+                .contains("namespace=~\"$namespace\"")
+                .doesNotContainPattern("\\b(by|on|sum|max) ?\\((?!namespace)"));
   }
 
   private static List<String> expressions() throws Exception {

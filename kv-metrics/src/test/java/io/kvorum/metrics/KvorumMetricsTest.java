@@ -59,7 +59,7 @@ class KvorumMetricsTest {
       metrics.bindTo(registry);
       assertThat(gauge("kvorum.backup.keeper")).isNaN();
       assertThat(lease.tryLock("job")).isNotNull();
-      var unused = lease.lockAsync("job", Duration.ofHours(1));
+      var _ = lease.lockAsync("job", Duration.ofHours(1));
       await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.locks.waiting") == 1);
 
       Path mount = Files.createFile(dir.resolve("mount"));
@@ -143,7 +143,7 @@ class KvorumMetricsTest {
   void aFurtherGroupHasMetersOfItsOwn() {
     String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
     KvGroup orders = node.groups().add("orders", members);
-    String unused = orders.awaitLeader(Duration.ofSeconds(30));
+    var _ = orders.awaitLeader(Duration.ofSeconds(30));
     new KvorumMetrics(node).bindTo(registry);
     new KvorumMetrics(orders).bindTo(registry);
     orders.kv().put(KEY, KEY);
@@ -160,7 +160,7 @@ class KvorumMetricsTest {
   void everyGroupHasAllMetersAndShardedCallsCountAtTheNode() {
     String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
     KvGroup orders = node.groups().add("orders", members);
-    String unused = orders.awaitLeader(Duration.ofSeconds(30));
+    var _ = orders.awaitLeader(Duration.ofSeconds(30));
     node.groups().route(Routes.all("orders"));
     new KvorumMetrics(node).bindTo(registry);
     new KvorumMetrics(orders).bindTo(registry);

@@ -43,19 +43,13 @@ class PlacementMetricsTest {
       // A timeout can also end the call before the drain is stored, or while it is.
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> first.cluster().drain("n1", Duration.ofSeconds(1)))
-                      .isInstanceOf(UnavailableException.class)
-                      .hasMessageContaining("n1 still votes"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> first.cluster().drain("n1", Duration.ofSeconds(1)))
+                  .isInstanceOf(UnavailableException.class)
+                  .hasMessageContaining("n1 still votes"));
       until(() -> gauge("kvorum.cluster.nodes.drained") == 1);
-      until(
-          () ->
-              first
-                  .cluster()
-                  .status()
-                  .activity()
-                  .contains("no node can take a replica of group a"));
+      until(() ->
+          first.cluster().status().activity().contains("no node can take a replica of group a"));
       first.cluster().pause();
       until(() -> gauge("kvorum.placement.paused") == 1);
       first.cluster().resume();

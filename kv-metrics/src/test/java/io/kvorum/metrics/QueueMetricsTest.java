@@ -39,7 +39,7 @@ class QueueMetricsTest {
       queue.enqueue(new Task(1));
       seconds.set(90);
       awaitGauges(2.0, 0.0, 90.0);
-      try (Workers unused = queue.work(1, job -> seconds.addAndGet(1 / job.payload().number()))) {
+      try (Workers _ = queue.work(1, job -> seconds.addAndGet(1 / job.payload().number()))) {
         awaitGauges(0.0, 1.0, 0.0);
       }
     }

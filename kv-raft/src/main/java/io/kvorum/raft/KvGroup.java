@@ -274,7 +274,7 @@ public final class KvGroup {
   }
 
   private Backups backups() {
-    Replica unused = servingReplica();
+    var _ = servingReplica();
     return ReplicaAdmin.of(hosted).backups();
   }
 

@@ -464,7 +464,7 @@ final class NodeBuilder
       throw new InvalidArgumentException(
           "dataDir is missing: say where the replica keeps its data");
     }
-    String unused = NativePath.of(dir.toAbsolutePath().normalize());
+    var _ = NativePath.of(dir.toAbsolutePath().normalize());
     if (!seeds.isEmpty() && group != null) {
       throw new InvalidArgumentException("seeds(...) cannot be combined with group(...)");
     }

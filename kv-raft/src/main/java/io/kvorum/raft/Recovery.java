@@ -282,7 +282,7 @@ public final class Recovery implements AutoCloseable {
     try (Scratch scratch = Scratch.in(replica.dir())) {
       Path checkpoint = scratch.path().resolve("checkpoint");
       try (CheckpointableStore store = StoppedReplica.openStore(replica.dir(), environment)) {
-        LogPosition unused = store.checkpoint(checkpoint);
+        var _ = store.checkpoint(checkpoint);
       }
       try (CheckpointableStore copy = StoppedReplica.openStore(scratch.path(), environment)) {
         copy.installCheckpoint(checkpoint);
@@ -296,7 +296,7 @@ public final class Recovery implements AutoCloseable {
       throws IOException {
     BlobStore blobs = BlobStore.open(dir.resolve("parts"));
     Set<Blob> wanted = new HashSet<>();
-    long unused = BlobReads.visit(store, wanted::add);
+    long _ = BlobReads.visit(store, wanted::add);
     Set<Blob> lacking = new HashSet<>();
     for (Blob blob : wanted) {
       if (blobs.read(blob) == null) {
@@ -326,7 +326,7 @@ public final class Recovery implements AutoCloseable {
               + " into a new cluster; call begin() without arguments to recover it within its"
               + " existing cluster");
     }
-    PeerAddress unused = PeerAddress.of(replica(), address);
+    var _ = PeerAddress.of(replica(), address);
     if (cluster.isBlank() || cluster.equals(cluster())) {
       throw new InvalidArgumentException(
           "the new cluster needs a name other than \"" + cluster() + "\"");

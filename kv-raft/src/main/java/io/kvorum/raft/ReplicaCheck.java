@@ -134,7 +134,7 @@ public final class ReplicaCheck {
     Path identity = dir.resolve(ReplicaIdentity.FILE);
     try {
       if (Files.exists(identity)) {
-        ReplicaIdentity unused = ReplicaIdentity.read(dir);
+        var _ = ReplicaIdentity.read(dir);
       }
     } catch (StoreCorruptException e) {
       parts.add(new Part(identity, broken(e)));
@@ -151,7 +151,7 @@ public final class ReplicaCheck {
       }
       Path log = group.resolve("current");
       try {
-        RaftLogTail.Result unused = RaftLogTail.verify(log, NodeSettings.MAX_ENTRY_BYTES);
+        var _ = RaftLogTail.verify(log, NodeSettings.MAX_ENTRY_BYTES);
         Map<String, String> unusedToo = StoredMembers.read(log);
       } catch (StoreCorruptException | InvalidArgumentException e) {
         parts.add(new Part(log, broken(e)));

@@ -36,18 +36,17 @@ class AsyncTransactionsTest {
     AtomicInteger bodies = new AtomicInteger();
     List<CompletableFuture<Integer>> all = new ArrayList<>();
     try (KvNode node = start()) {
-      var unused = node.kv().put(KEY, KEY); // opens the session, too
+      var _ = node.kv().put(KEY, KEY); // opens the session, too
       route.next(MANY, Fault.UNDER_WAY);
       for (int i = 0; i < MANY; i++) {
         byte[] key = ("k" + i).getBytes(UTF_8);
         all.add(
             node.kv()
                 .withTimeout(Duration.ofMinutes(10))
-                .transactAsync(
-                    tx -> {
-                      tx.put(key, key);
-                      return bodies.incrementAndGet();
-                    }));
+                .transactAsync(tx -> {
+                  tx.put(key, key);
+                  return bodies.incrementAndGet();
+                }));
       }
       await().untilAsserted(() -> assertThat(bodies).hasValue(MANY));
       assertThat(node.kv().getAsync(KEY)).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(KEY);
@@ -63,14 +62,12 @@ class AsyncTransactionsTest {
     try (KvNode node = start()) {
       ReplicatedKv kv = node.kv().withTimeout(Duration.ofMinutes(10));
       endless =
-          kv.transactAsync(
-              tx -> {
-                assertThat(tx.get(KEY)).isIn(null, KEY);
-                var unused =
-                    CompletableFuture.supplyAsync(() -> kv.put(KEY, KEY)).join(); // a conflict
-                tx.put(KEY, KEY);
-                return runs.incrementAndGet();
-              });
+          kv.transactAsync(tx -> {
+            assertThat(tx.get(KEY)).isIn(null, KEY);
+            var _ = CompletableFuture.supplyAsync(() -> kv.put(KEY, KEY)).join(); // a conflict
+            tx.put(KEY, KEY);
+            return runs.incrementAndGet();
+          });
       await().atMost(Duration.ofSeconds(20)).until(() -> runs.get() > 3);
     }
     assertThatThrownBy(() -> endless.get(10, TimeUnit.SECONDS))
@@ -93,15 +90,13 @@ class AsyncTransactionsTest {
     try (KvNode node = start()) {
       CompletableFuture<Integer> committed =
           node.kv()
-              .transactAsync(
-                  tx -> {
-                    tx.put(KEY, KEY);
-                    tx.onCommit(
-                        commit -> {
-                          throw new RejectedExecutionException("an executor of the user");
-                        });
-                    return 1;
-                  });
+              .transactAsync(tx -> {
+                tx.put(KEY, KEY);
+                tx.onCommit(commit -> {
+                  throw new RejectedExecutionException("an executor of the user");
+                });
+                return 1;
+              });
       assertThat(committed)
           .failsWithin(Duration.ofSeconds(20))
           .withThrowableThat()

@@ -65,7 +65,7 @@ class BareNodeTest {
 
     private static NodeLifecycle<NodeExtension> start(Path directory) {
       NodeBuilder builder = new NodeBuilder();
-      KvNode.Builder unused = builder.dataDir(directory).requestTimeout(PATIENCE);
+      var _ = builder.dataDir(directory).requestTimeout(PATIENCE);
       return NodeLifecycle.start(builder.settings(), (host, replicas) -> new NodeExtension() {});
     }
   }

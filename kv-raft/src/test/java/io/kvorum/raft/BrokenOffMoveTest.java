@@ -55,7 +55,7 @@ class BrokenOffMoveTest {
     node = KvNode.open(dir);
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     for (String group : List.of("a", "b")) {
-      var unused = node.groups().add(group, members).awaitLeader(BOUND);
+      var _ = node.groups().add(group, members).awaitLeader(BOUND);
     }
     node.groups().route(Routes.all("a").from(bytes("x"), "b"));
     kv = node.groups().sharded();
@@ -123,10 +123,9 @@ class BrokenOffMoveTest {
       done(second.groups().first(), PieceUnderWay.defined(Routes.all("a").from(bytes("x"), "b")));
       Awaitility.await()
           .atMost(BOUND)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> second.groups().move(UPPER, "b", Duration.ofSeconds(1)))
-                      .hasMessageContaining("group b has the key \"n\""));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> second.groups().move(UPPER, "b", Duration.ofSeconds(1)))
+                  .hasMessageContaining("group b has the key \"n\""));
       assertThat(alone.get(bytes("n"))).isEqualTo(bytes("hidden"));
     }
   }
@@ -136,7 +135,7 @@ class BrokenOffMoveTest {
     String members =
         node.id() + "=" + Objects.requireNonNull(node.members().get(node.id())).address();
     for (String group : List.of("a", "b")) {
-      var unused = node.groups().add(group, members).awaitLeader(BOUND);
+      var _ = node.groups().add(group, members).awaitLeader(BOUND);
     }
     return node;
   }

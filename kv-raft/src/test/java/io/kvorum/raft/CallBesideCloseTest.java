@@ -29,14 +29,12 @@ final class CallBesideCloseTest {
     KvNode node = KvNode.builder().dataDir(dir).start();
     try (node) {
       node.kv().put(KEY, KEY);
-      isRefused(
-          () ->
-              node.kv()
-                  .transact(
-                      tx -> {
-                        node.close();
-                        return tx.get(KEY);
-                      }));
+      isRefused(() ->
+          node.kv()
+              .transact(tx -> {
+                node.close();
+                return tx.get(KEY);
+              }));
     }
   }
 

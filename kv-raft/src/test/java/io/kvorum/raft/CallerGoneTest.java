@@ -63,8 +63,7 @@ class CallerGoneTest {
   private RequestOutcome leaveInDoubt(String decides, String participant, Fault fault) {
     FaultyRoute coordinator = routes.get(1 + ThreeGroups.NAMES.indexOf(decides));
     Thread caller = Thread.currentThread();
-    var unused =
-        groups.kv.put(bytes(decides), bytes("recent")); // so the coordinator decides at once
+    var _ = groups.kv.put(bytes(decides), bytes("recent")); // so the coordinator decides at once
     coordinator.seen.clear();
     coordinator.next(1, fault);
     coordinator.beforeWrite = decision -> caller.interrupt();
@@ -81,9 +80,8 @@ class CallerGoneTest {
 
     await()
         .atMost(BOUND)
-        .until(
-            () ->
-                StateReads.twoPhases(groups.replica(participant).state().store()).prepared() == 0);
+        .until(() ->
+            StateReads.twoPhases(groups.replica(participant).state().store()).prepared() == 0);
     assertThat(coordinator.seen)
         .as("the recovery sends no abort after a commit")
         .anyMatch(Request.Abort.class::isInstance);

@@ -100,10 +100,9 @@ final class CanStopTest {
       Replica first = groups.node.groups().first();
       await()
           .atMost(ThreeGroups.BOUND)
-          .untilAsserted(
-              () ->
-                  assertThat(first.health().nodeStatus().status().getKnownGroupsList())
-                      .isEqualTo(ThreeGroups.NAMES));
+          .untilAsserted(() ->
+              assertThat(first.health().nodeStatus().status().getKnownGroupsList())
+                  .isEqualTo(ThreeGroups.NAMES));
     }
   }
 

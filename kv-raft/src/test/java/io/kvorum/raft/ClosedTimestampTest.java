@@ -91,10 +91,9 @@ class ClosedTimestampTest {
 
       assertThat(promises)
           .anyMatch(told -> told.closedTs() > told.lastCommitTs())
-          .allSatisfy(
-              told ->
-                  assertThat(commits.tailSet(told.lastCommitTs(), false))
-                      .allMatch(ts -> ts > told.closedTs()));
+          .allSatisfy(told ->
+              assertThat(commits.tailSet(told.lastCommitTs(), false))
+                  .allMatch(ts -> ts > told.closedTs()));
     }
   }
 
@@ -263,10 +262,8 @@ class ClosedTimestampTest {
   private static Ceiling withCeiling(Replica replica) {
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                tryClose(replica).isPresent()
-                    && StateReads.ceiling(replica.state().store()).ts() > 0);
+        .until(() ->
+            tryClose(replica).isPresent() && StateReads.ceiling(replica.state().store()).ts() > 0);
     return StateReads.ceiling(replica.state().store());
   }
 

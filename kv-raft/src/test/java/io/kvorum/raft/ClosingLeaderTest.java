@@ -42,16 +42,15 @@ class ClosingLeaderTest {
       server.limitCommits(CommitLimit.ALL);
       long limit = server.lastIndex();
       server.limitCommits(new CommitLimit.Fixed(limit)); // what is under way may commit
-      var unused = leader.kv().withTimeout(Duration.ofSeconds(2)).putAsync(KEY, KEY);
+      var _ = leader.kv().withTimeout(Duration.ofSeconds(2)).putAsync(KEY, KEY);
       await()
           .atMost(PATIENCE)
           .until(() -> server.progress(follower).orElseThrow().matchIndex() > limit);
       FutureTask<Boolean> removal =
-          new FutureTask<>(
-              () -> {
-                replica.handle().port().remove(server.group());
-                return true;
-              });
+          new FutureTask<>(() -> {
+            replica.handle().port().remove(server.group());
+            return true;
+          });
 
       synchronized (field(field(server, "server"), "impls")) { // Ratis's first step of a removal
         Thread remover = new Thread(removal);

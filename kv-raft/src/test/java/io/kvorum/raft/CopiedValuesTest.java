@@ -69,13 +69,12 @@ class CopiedValuesTest {
   void aValueAppearsTogetherWithOtherWrites() throws Exception {
     kv.putStream(bytes("incoming"), new ByteArrayInputStream(large));
     boolean copied =
-        kv.transact(
-            tx -> {
-              boolean isThere = tx.copy(bytes("incoming"), bytes("photo"));
-              tx.delete(bytes("incoming"));
-              tx.put(bytes("title"), SHORT);
-              return isThere;
-            });
+        kv.transact(tx -> {
+          boolean isThere = tx.copy(bytes("incoming"), bytes("photo"));
+          tx.delete(bytes("incoming"));
+          tx.put(bytes("title"), SHORT);
+          return isThere;
+        });
     assertThat(copied).isTrue();
     assertThat(kv.exists(bytes("incoming"))).isFalse();
     assertThat(kv.get(bytes("title"))).isEqualTo(SHORT);
@@ -83,23 +82,20 @@ class CopiedValuesTest {
     collectSoon();
     long then = kv.put(bytes("later"), SHORT).timestamp();
     await("the collection of what nobody can read")
-        .untilAsserted(
-            () -> {
-              kv.put(bytes("later"), SHORT);
-              assertThat(node.store().minRetainedTs()).isGreaterThan(then);
-            });
+        .untilAsserted(() -> {
+          kv.put(bytes("later"), SHORT);
+          assertThat(node.store().minRetainedTs()).isGreaterThan(then);
+        });
     assertThat(read("photo")).isEqualTo(large);
   }
 
   @Test
   void copiesDoNotExpireWithTheirSource() throws Exception {
-    ShortTimeout.untilEnough(
-        life -> {
-          kv.putStream(bytes("a"), new ByteArrayInputStream(large), life);
-          kv.put(bytes("s"), SHORT, life);
-          return kv.transact(
-              tx -> tx.copy(bytes("a"), bytes("b")) && tx.copy(bytes("s"), bytes("t")));
-        });
+    ShortTimeout.untilEnough(life -> {
+      kv.putStream(bytes("a"), new ByteArrayInputStream(large), life);
+      kv.put(bytes("s"), SHORT, life);
+      return kv.transact(tx -> tx.copy(bytes("a"), bytes("b")) && tx.copy(bytes("s"), bytes("t")));
+    });
     collectSoon();
     await("the expiry of both sources")
         .until(() -> !kv.exists(bytes("a")) && !kv.exists(bytes("s")));
@@ -112,18 +108,17 @@ class CopiedValuesTest {
     kv.putStream(bytes("a"), new ByteArrayInputStream(large));
     kv.put(bytes("s"), SHORT);
     List<KeyValue> seen =
-        kv.transact(
-            tx -> {
-              assertThat(tx.copy(bytes("a"), bytes("b"))).isTrue();
-              assertThat(tx.copy(bytes("b"), bytes("c"))).isTrue();
-              assertThat(tx.copy(bytes("s"), bytes("t"))).isTrue();
-              assertThat(tx.copy(bytes("none"), bytes("d"))).isFalse();
-              assertThatThrownBy(() -> tx.get(bytes("c"))).isInstanceOf(LargeValueException.class);
-              List<KeyValue> all = new ArrayList<>(tx.scan(KeyRange.all(), 10));
-              tx.put(bytes("b"), SHORT);
-              assertThat(tx.get(bytes("b"))).isEqualTo(SHORT);
-              return all;
-            });
+        kv.transact(tx -> {
+          assertThat(tx.copy(bytes("a"), bytes("b"))).isTrue();
+          assertThat(tx.copy(bytes("b"), bytes("c"))).isTrue();
+          assertThat(tx.copy(bytes("s"), bytes("t"))).isTrue();
+          assertThat(tx.copy(bytes("none"), bytes("d"))).isFalse();
+          assertThatThrownBy(() -> tx.get(bytes("c"))).isInstanceOf(LargeValueException.class);
+          List<KeyValue> all = new ArrayList<>(tx.scan(KeyRange.all(), 10));
+          tx.put(bytes("b"), SHORT);
+          assertThat(tx.get(bytes("b"))).isEqualTo(SHORT);
+          return all;
+        });
     assertThat(seen)
         .containsExactly(
             KeyValue.large(bytes("a"), large.length),
@@ -144,15 +139,14 @@ class CopiedValuesTest {
   void whatIsCopiedCountsAsRead() throws IOException {
     kv.putStream(bytes("a"), new ByteArrayInputStream(large));
     List<Integer> runs = new ArrayList<>();
-    kv.transact(
-        tx -> {
-          boolean unused = tx.copy(bytes("a"), bytes("b"));
-          if (runs.isEmpty()) {
-            CompletableFuture.runAsync(() -> node.kv().put(bytes("a"), SHORT)).join();
-          }
-          runs.add(1);
-          return null;
-        });
+    kv.transact(tx -> {
+      var _ = tx.copy(bytes("a"), bytes("b"));
+      if (runs.isEmpty()) {
+        CompletableFuture.runAsync(() -> node.kv().put(bytes("a"), SHORT)).join();
+      }
+      runs.add(1);
+      return null;
+    });
     assertThat(runs).hasSize(2);
     assertThat(read("b")).isEqualTo(SHORT);
   }
@@ -161,22 +155,21 @@ class CopiedValuesTest {
   void severalGroupsCopyWithinOne() throws IOException {
     for (String group : List.of("a", "b")) {
       String members = node.id() + "=" + node.members().values().iterator().next().address();
-      var unused = node.groups().add(group, members).awaitLeader(Duration.ofSeconds(30));
+      var _ = node.groups().add(group, members).awaitLeader(Duration.ofSeconds(30));
     }
     node.groups().route(Routes.all("a").from(bytes("x"), "b"));
     ReplicatedKv sharded = node.groups().sharded().withTimeout(Duration.ofSeconds(30));
     sharded.putStream(bytes("k"), new ByteArrayInputStream(large));
     sharded.put(bytes("s"), SHORT);
-    sharded.transact(
-        tx -> {
-          assertThat(tx.copy(bytes("k"), bytes("l"))).isTrue();
-          assertThat(tx.copy(bytes("s"), bytes("y"))).isTrue();
-          tx.put(bytes("z"), SHORT); // the commit has two phases
-          assertThatThrownBy(() -> tx.copy(bytes("k"), bytes("x")))
-              .isInstanceOf(InvalidArgumentException.class)
-              .hasMessageContaining("a and b");
-          return null;
-        });
+    sharded.transact(tx -> {
+      assertThat(tx.copy(bytes("k"), bytes("l"))).isTrue();
+      assertThat(tx.copy(bytes("s"), bytes("y"))).isTrue();
+      tx.put(bytes("z"), SHORT); // the commit has two phases
+      assertThatThrownBy(() -> tx.copy(bytes("k"), bytes("x")))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("a and b");
+      return null;
+    });
     assertThat(sharded.get(bytes("y"))).isEqualTo(SHORT);
     try (LargeValue value = sharded.openStream(bytes("l"))) {
       assertThat(Objects.requireNonNull(value).readAllBytes()).isEqualTo(large);

@@ -52,7 +52,7 @@ class CrowdedGroupTest {
     node = KvNode.open(dir);
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     for (String group : List.of("a", "away", "z")) {
-      var unused = node.groups().add(group, members).awaitLeader(BOUND);
+      var _ = node.groups().add(group, members).awaitLeader(BOUND);
     }
     node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "away").from(Z, "z"));
     crowded = node.groups().get("a").replica();

@@ -44,11 +44,10 @@ final class DamagedCheckpointTest {
       }
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                n1.checkpoint(PATIENCE);
-                return n1.logBacklog().firstIndex() > index + 1;
-              });
+          .until(() -> {
+            n1.checkpoint(PATIENCE);
+            return n1.logBacklog().firstIndex() > index + 1;
+          });
       n1.kv().put(LATE, LATE); // the store is ahead of the checkpoint
       assertThat(n1.kv().get(LATE)).isEqualTo(LATE);
       Checkpointer checkpointer = n1.groups().first().state().machine().checkpointer();

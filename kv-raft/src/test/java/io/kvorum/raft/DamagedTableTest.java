@@ -95,7 +95,7 @@ final class DamagedTableTest {
     RocksMvccStore store = (RocksMvccStore) node.groups().first().state().store();
     store.rewriteFiles(true); // so that no compaction meets the damage
     return Collections.max(
-        StoreFiles.of(store).tables(), Comparator.comparing(file -> file.toFile().length()));
+        StoreFiles.of(store).tables(), Comparator.comparingLong(file -> file.toFile().length()));
   }
 
   private static void damage(Path table) throws IOException {

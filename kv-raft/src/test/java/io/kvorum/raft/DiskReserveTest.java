@@ -53,11 +53,10 @@ class DiskReserveTest {
 
       free.set(RESERVE - 1);
       Awaitility.await()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> node.kv().put(bytes("b"), bytes("2")))
-                      .isInstanceOf(DiskFullException.class)
-                      .hasMessageContaining("999 bytes left, 1000 are kept in reserve"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> node.kv().put(bytes("b"), bytes("2")))
+                  .isInstanceOf(DiskFullException.class)
+                  .hasMessageContaining("999 bytes left, 1000 are kept in reserve"));
       LogPosition low = node.appliedPosition();
       List<Mutation> mixed =
           List.of(Mutation.delete(bytes("a")), Mutation.put(bytes("b"), bytes("2")));

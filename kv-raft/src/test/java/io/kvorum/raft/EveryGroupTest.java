@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
@@ -68,11 +67,10 @@ class EveryGroupTest {
       assertThat(group.awaitLeader(PATIENCE)).isEqualTo("n1");
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  group.isLeader()
-                      && group.ready().isYes()
-                      && group.featureLevel() == FeatureLevel.NEWEST);
+          .until(() ->
+              group.isLeader()
+                  && group.ready().isYes()
+                  && group.featureLevel() == FeatureLevel.NEWEST);
       ReplicaHash before = group.hash();
       long index = group.kv().put(KEY, KEY).position().index();
 
@@ -90,7 +88,7 @@ class EveryGroupTest {
         group.backup(out);
       }
 
-      Commit unused = nodes.described(2).cluster("restored").restore(stream);
+      var _ = nodes.described(2).cluster("restored").restore(stream);
       assertThat(nodes.start(nodes.described(2).cluster("restored")).kv().get(KEY)).isEqualTo(KEY);
     }
   }
@@ -105,14 +103,13 @@ class EveryGroupTest {
       kv.put(KEY, longest);
       assertThat(Arrays.equals(kv.get(KEY), longest)).isTrue();
 
-      kv.transact(
-          tx -> {
-            for (int i = 0; i < 5; i++) {
-              tx.put(bytes("part/" + i), part);
-            }
-            tx.delete(KEY);
-            return true;
-          });
+      kv.transact(tx -> {
+        for (int i = 0; i < 5; i++) {
+          tx.put(bytes("part/" + i), part);
+        }
+        tx.delete(KEY);
+        return true;
+      });
       assertThat(kv.get(KEY)).isNull();
       assertThat(Arrays.equals(kv.get(bytes("part/4")), part)).isTrue();
 
@@ -162,11 +159,10 @@ class EveryGroupTest {
       assertThat(newcomer.kv().get(KEY)).isEqualTo(KEY);
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                group.transferLeadership("n2", PATIENCE);
-                return Optional.of("n2").equals(heard.get("tested"));
-              });
+          .until(() -> {
+            group.transferLeadership("n2", PATIENCE);
+            return Optional.of("n2").equals(heard.get("tested"));
+          });
 
       newcomer.replaceMember("n1", "n2", nodes.address(2), PATIENCE);
       await()

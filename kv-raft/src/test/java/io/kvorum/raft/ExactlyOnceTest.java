@@ -86,10 +86,8 @@ class ExactlyOnceTest {
       assertThat(route.left()).isZero();
       assertThat(counter.get()).isEqualTo(5);
       assertThat(route.seen)
-          .noneMatch(
-              request ->
-                  request instanceof Request.Once once
-                      && once.request() instanceof Request.OnePhase);
+          .noneMatch(request ->
+              request instanceof Request.Once once && once.request() instanceof Request.OnePhase);
 
       route.withoutSessions = true; // the control
       route.next(3, Fault.ANSWER_LOST);
@@ -100,16 +98,15 @@ class ExactlyOnceTest {
   @Test
   void anUpdateInDoubtIsCommittedOnlyIfItsConditionHeld() {
     try (KvNode node = start()) {
-      Commit unused = node.kv().put("other".getBytes(UTF_8), VALUE);
+      var _ = node.kv().put("other".getBytes(UTF_8), VALUE);
       List<RequestOutcome> outcomes = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
         route.next(1, Fault.UNDER_WAY);
         RequestId id =
-            inDoubt(
-                () ->
-                    node.kv()
-                        .withTimeout(Duration.ofSeconds(2))
-                        .update(Update.putIfAbsent(KEY, VALUE)));
+            inDoubt(() ->
+                node.kv()
+                    .withTimeout(Duration.ofSeconds(2))
+                    .update(Update.putIfAbsent(KEY, VALUE)));
         route.arrive().forEach(CompletableFuture::join);
         outcomes.add(node.kv().outcomeOf(id));
       }
@@ -143,7 +140,7 @@ class ExactlyOnceTest {
     try (KvNode node = start()) {
       route.withoutSessions = true;
       route.next(3, Fault.ANSWER_LOST);
-      Commit unused = node.kv().put(KEY, VALUE);
+      var _ = node.kv().put(KEY, VALUE);
       assertThat(Versions.of(node.store(), KEY)).hasSize(4);
     }
   }
@@ -170,16 +167,15 @@ class ExactlyOnceTest {
   /** Counts a byte up; how often the body ran. */
   private static int count(KvNode node) {
     AtomicInteger runs = new AtomicInteger();
-    boolean unused =
+    boolean _ =
         node.kv()
-            .transact(
-                transaction -> {
-                  runs.incrementAndGet();
-                  byte[] found = transaction.get(KEY);
-                  byte next = (byte) (found == null ? 1 : found[0] + 1);
-                  transaction.put(KEY, new byte[] {next});
-                  return true;
-                });
+            .transact(transaction -> {
+              runs.incrementAndGet();
+              byte[] found = transaction.get(KEY);
+              byte next = (byte) (found == null ? 1 : found[0] + 1);
+              transaction.put(KEY, new byte[] {next});
+              return true;
+            });
     return runs.get();
   }
 
@@ -224,22 +220,19 @@ class ExactlyOnceTest {
     try (KvNode node = start()) {
       AtomicInteger others = new AtomicInteger();
       RequestId id =
-          timedOut(
-              timeout ->
-                  node.kv()
-                      .withTimeout(timeout)
-                      .transact(
-                          transaction -> {
-                            route.next(0, Fault.NONE);
-                            others.incrementAndGet();
-                            byte[] unused = transaction.get(KEY);
-                            var other =
-                                CompletableFuture.supplyAsync(() -> node.kv().put(KEY, VALUE));
-                            var unusedCommit = other.join();
-                            transaction.put(KEY, VALUE);
-                            route.next(Integer.MAX_VALUE, Fault.ANSWER_LOST);
-                            return true;
-                          }));
+          timedOut(timeout ->
+              node.kv()
+                  .withTimeout(timeout)
+                  .transact(transaction -> {
+                    route.next(0, Fault.NONE);
+                    others.incrementAndGet();
+                    var _ = transaction.get(KEY);
+                    var other = CompletableFuture.supplyAsync(() -> node.kv().put(KEY, VALUE));
+                    var unusedCommit = other.join();
+                    transaction.put(KEY, VALUE);
+                    route.next(Integer.MAX_VALUE, Fault.ANSWER_LOST);
+                    return true;
+                  }));
       route.next(0, Fault.NONE);
       RequestOutcome outcome = node.kv().outcomeOf(id);
       assertThat(outcome).isInstanceOf(RequestOutcome.Refused.class);
@@ -266,7 +259,7 @@ class ExactlyOnceTest {
       RequestId id = putInDoubt(node, 1, Fault.UNDER_WAY);
       // Later writes of the session go past it and do not give it up.
       for (int i = 0; i < 20; i++) {
-        Commit unused = node.kv().put("other".getBytes(UTF_8), VALUE);
+        var _ = node.kv().put("other".getBytes(UTF_8), VALUE);
       }
       route.arrive().forEach(CompletableFuture::join);
       assertThat(node.kv().outcomeOf(id)).isInstanceOf(RequestOutcome.Committed.class);
@@ -289,11 +282,10 @@ class ExactlyOnceTest {
                   timeout ->
                       node.kv()
                           .withTimeout(timeout)
-                          .transact(
-                              tx -> {
-                                tx.put(KEY, KEY, tx.readTimestamp() + (2_000L << 16));
-                                return true;
-                              }),
+                          .transact(tx -> {
+                            tx.put(KEY, KEY, tx.readTimestamp() + (2_000L << 16));
+                            return true;
+                          }),
                   thrown -> route.left() == 0))
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining("nothing was written");
@@ -333,7 +325,7 @@ class ExactlyOnceTest {
       assertThat(attempts).hasValue(2);
       assertThat(Versions.of(node.store(), KEY)).hasSize(1);
       assertThat(node.kv().outcomeOf(id)).isEqualTo(FORGOTTEN);
-      Commit unused = node.kv().put(KEY, VALUE);
+      var _ = node.kv().put(KEY, VALUE);
       assertThat(Versions.of(node.store(), KEY)).hasSize(2);
     }
   }
@@ -347,11 +339,10 @@ class ExactlyOnceTest {
     route.next(0, Fault.NONE);
     try (KvNode node = start(Duration.ofSeconds(1))) {
       Awaitility.await()
-          .untilAsserted(
-              () -> {
-                Commit unused = node.kv().put("clock".getBytes(UTF_8), VALUE);
-                assertThat(node.kv().outcomeOf(id)).isEqualTo(FORGOTTEN);
-              });
+          .untilAsserted(() -> {
+            var _ = node.kv().put("clock".getBytes(UTF_8), VALUE);
+            assertThat(node.kv().outcomeOf(id)).isEqualTo(FORGOTTEN);
+          });
       assertThat(Versions.of(node.store(), KEY)).hasSize(1);
     }
   }
@@ -383,11 +374,10 @@ class ExactlyOnceTest {
   }
 
   private RequestId putInDoubt(KvNode node, int times, Fault fault) {
-    return timedOut(
-        timeout -> {
-          route.next(times, fault);
-          node.kv().withTimeout(timeout).put(KEY, VALUE);
-        });
+    return timedOut(timeout -> {
+      route.next(times, fault);
+      node.kv().withTimeout(timeout).put(KEY, VALUE);
+    });
   }
 
   /* A write whose time is over before it is proposed is not in doubt. */

@@ -34,7 +34,7 @@ class ExpiryOverGroupsTest {
     try (KvNode node = KvNode.open(dir)) {
       String members = node.id() + "=" + node.members().values().iterator().next().address();
       for (String group : List.of("a", "m")) {
-        var unused = node.groups().add(group, members).awaitLeader(Duration.ofSeconds(30));
+        var _ = node.groups().add(group, members).awaitLeader(Duration.ofSeconds(30));
       }
       node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "m"));
       ReplicatedKv kv = node.groups().sharded();
@@ -52,14 +52,13 @@ class ExpiryOverGroupsTest {
   }
 
   private static boolean writesWhileItIsThere(ReplicatedKv kv) {
-    return kv.transact(
-        tx -> {
-          boolean isThere = tx.get(SEAT) != null;
-          if (isThere) {
-            tx.put(GUARDED, new byte[] {2});
-          }
-          return isThere;
-        });
+    return kv.transact(tx -> {
+      boolean isThere = tx.get(SEAT) != null;
+      if (isThere) {
+        tx.put(GUARDED, new byte[] {2});
+      }
+      return isThere;
+    });
   }
 
   private static long newest(KvNode node) {

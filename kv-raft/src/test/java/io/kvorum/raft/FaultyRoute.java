@@ -50,7 +50,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
   /** Adds an entry to a log, which may have no history and so take no write. */
   static void letTimePass(KvNode node) {
     Deadline deadline = Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
-    Reply unused = node.first().replica().urgently(new Request.Clock(0), deadline).join();
+    var _ = node.first().replica().urgently(new Request.Clock(0), deadline).join();
   }
 
   @Override
@@ -77,7 +77,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
 
   /** Has a command carried out, past all faults. */
   void carryOut(Request request) {
-    Reply unused = inner.propose(gate(Commands.of(request))).join();
+    var _ = inner.propose(gate(Commands.of(request))).join();
   }
 
   private Fault take(ByteString content) {

@@ -38,12 +38,11 @@ class FollowerTransactionTest {
     try (ThreeNodes nodes = new ThreeNodes(dir)) {
       List<KvGroups> both =
           Stream.of(1, 2)
-              .map(
-                  number ->
-                      nodes
-                          .described(number)
-                          .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(3))
-                          .group(nodes.members(2)))
+              .map(number ->
+                  nodes
+                      .described(number)
+                      .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(3))
+                      .group(nodes.members(2)))
               .map(described -> nodes.start(described).groups())
               .toList();
       for (String name : List.of("a", "b")) {
@@ -59,14 +58,13 @@ class FollowerTransactionTest {
       for (int i = 0; i < CALLS; i++) {
         byte[] next = bytes(Integer.toString(i + 1));
         boolean wasAsked =
-            follower.transact(
-                tx -> {
-                  assertThat(tx.get(A)).isEqualTo(tx.get(B));
-                  tx.put(A, next);
-                  tx.put(B, next);
-                  var snapshots = ((DistributedTransaction) tx).snapshots();
-                  return snapshots.isConfirmed("a") || snapshots.isConfirmed("b");
-                });
+            follower.transact(tx -> {
+              assertThat(tx.get(A)).isEqualTo(tx.get(B));
+              tx.put(A, next);
+              tx.put(B, next);
+              var snapshots = ((DistributedTransaction) tx).snapshots();
+              return snapshots.isConfirmed("a") || snapshots.isConfirmed("b");
+            });
         unasked.addAndGet(wasAsked ? 0 : 1);
       }
       // One that misses the write before it runs again, and asks. So does one during an election.

@@ -57,7 +57,7 @@ class GroupRecoveryTest {
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3); // goes on all the time, without a replica of b
       for (KvNode node : List.of(n1, n2)) {
-        KvGroup unused = node.groups().add("b", nodes.members(2));
+        var _ = node.groups().add("b", nodes.members(2));
       }
       String unusedLeader = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
       unusedLeader = n1.groups().get("b").awaitLeader(PATIENCE);
@@ -99,7 +99,7 @@ class GroupRecoveryTest {
       KvNode n1 = nodes.start(1, 3);
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3);
-      KvGroup unused = n1.groups().add("b", nodes.members(2));
+      var _ = n1.groups().add("b", nodes.members(2));
       String unusedLeader = n2.groups().add("b", nodes.members(2)).awaitLeader(PATIENCE);
       unusedLeader = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
       KvGroups groups = n3.groups();
@@ -113,12 +113,8 @@ class GroupRecoveryTest {
       assertThatThrownBy(() -> groups.restore("c", backups)).hasMessageContaining("no routes");
       assertThatThrownBy(() -> groups.restore("b", folder.resolve("none")))
           .hasMessageContaining("no backup");
-      assertThatThrownBy(
-              () ->
-                  groups
-                      .sharding()
-                      .forks()
-                      .checkRanges("b", groups.get("a").replica().state().store()))
+      assertThatThrownBy(() ->
+              groups.sharding().forks().checkRanges("b", groups.get("a").replica().state().store()))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("have moved since");
       kv.put(IN_B, bytes("lost"));
@@ -195,13 +191,12 @@ class GroupRecoveryTest {
             await()
                 .atMost(PATIENCE)
                 .ignoreExceptions()
-                .until(
-                    () ->
-                        BackupFolder.verify(ofB).spans().stream()
-                            .anyMatch(span -> span.last() >= last));
+                .until(() ->
+                    BackupFolder.verify(ofB).spans().stream()
+                        .anyMatch(span -> span.last() >= last));
           };
 
-      Instant unused =
+      var _ =
           GroupsArchiver.once(
               "n1",
               afterFirstMoment(groups.services().kept(backups), loseFilesOfB),

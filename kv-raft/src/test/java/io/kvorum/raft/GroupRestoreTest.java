@@ -86,7 +86,7 @@ class GroupRestoreTest {
 
   private Path backUp(ThreeGroups of, String value) {
     awaitHistory(of);
-    var unused = of.kv.put(KEY, bytes(value));
+    var _ = of.kv.put(KEY, bytes(value));
     var unusedCommit = of.node.groups().get("b").backup(dir.resolve(value));
     return dir.resolve(value);
   }
@@ -94,7 +94,7 @@ class GroupRestoreTest {
   private void loseAndRestore(Path backup) {
     ReplicaListener replica = store.replica("b").state().events();
     replica.failed(new IllegalStateException("lost"));
-    var unused = groups.restore("b", backup);
+    var _ = groups.restore("b", backup);
   }
 
   private static void awaitHistory(ThreeGroups of) {

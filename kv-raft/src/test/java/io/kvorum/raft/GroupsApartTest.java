@@ -63,7 +63,7 @@ class GroupsApartTest {
   void start() {
     groups = new ThreeGroups(dir.resolve("node"));
     kv = groups.kv;
-    var unused = kv.write(List.of(Mutation.put(A, A), Mutation.put(B, B), Mutation.put(C, C)));
+    var _ = kv.write(List.of(Mutation.put(A, A), Mutation.put(B, B), Mutation.put(C, C)));
   }
 
   @AfterEach
@@ -171,21 +171,16 @@ class GroupsApartTest {
   /** Maintenance may add an entry at any time, so reads without one are searched for. */
   @Test
   void readsOfHotKeysAddNoEntryToAnotherGroup() {
-    whileWritten(
-        () -> {
-          long before = groups.timeOf("c");
-          for (int i = 0; i < 5; i++) {
-            assertThat(kv.scan(A_AND_B, 9)).hasSize(2);
-            assertThat(
-                    kv.entries(A_AND_B)
-                        .reverse()
-                        .with(ReadOptions.stale(BOUND))
-                        .page(null, 9)
-                        .items())
-                .hasSize(2);
-          }
-          return groups.timeOf("c") == before;
-        });
+    whileWritten(() -> {
+      long before = groups.timeOf("c");
+      for (int i = 0; i < 5; i++) {
+        assertThat(kv.scan(A_AND_B, 9)).hasSize(2);
+        assertThat(
+                kv.entries(A_AND_B).reverse().with(ReadOptions.stale(BOUND)).page(null, 9).items())
+            .hasSize(2);
+      }
+      return groups.timeOf("c") == before;
+    });
   }
 
   private void whileWritten(BooleanSupplier reads) {
@@ -254,10 +249,9 @@ class GroupsApartTest {
     long began = System.nanoTime();
     await()
         .atMost(BOUND)
-        .until(
-            () ->
-                mirrors.stream()
-                    .allMatch(mirror -> System.nanoTime() - began > mirror.age().toNanos()));
+        .until(() ->
+            mirrors.stream()
+                .allMatch(mirror -> System.nanoTime() - began > mirror.age().toNanos()));
     return ThreeGroups.NAMES.stream().map(groups::timeOf).toList().equals(before);
   }
 
@@ -285,13 +279,13 @@ class GroupsApartTest {
         watch.cancel();
       }
 
-      var unused = kv.guardedBy(lock).put(C, C);
+      var _ = kv.guardedBy(lock).put(C, C);
     }
   }
 
   @Test
   void noClockStopsABackup() {
-    long unused = leapAnHour();
+    var _ = leapAnHour();
     var unusedPut = kv.put(A, B);
 
     var unusedBackup = groups.node.groups().backup(dir.resolve("backups"));

@@ -29,15 +29,13 @@ final class IdleThreadsTest {
       String self = node.id() + "=" + node.members().values().iterator().next().address();
       for (int i = 0; i < GROUPS; i++) {
         KvGroup group = node.groups().add("g" + i, self);
-        String unused = group.awaitLeader(BOUND);
+        var _ = group.awaitLeader(BOUND);
         var unusedToo = group.kv().putAsync(bytes("key"), bytes("value")).join();
       }
       await()
           .atMost(BOUND)
-          .untilAsserted(
-              () ->
-                  assertThat(threadsOf(node))
-                      .containsExactly("timer", "timer", "upkeep", "watchdog"));
+          .untilAsserted(() ->
+              assertThat(threadsOf(node)).containsExactly("timer", "timer", "upkeep", "watchdog"));
     }
   }
 

@@ -64,12 +64,12 @@ class IndependentGroupsTest {
     node = KvNode.open(dir);
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     for (String group : List.of("a", "b", "c")) {
-      var unused = node.groups().add(group, members).awaitLeader(BOUND);
+      var _ = node.groups().add(group, members).awaitLeader(BOUND);
     }
     node.groups().route(Routes.all("a").from(bytes("b"), "b").from(bytes("c"), "c"));
     kv = node.groups().sharded().withTimeout(BOUND);
     await().atMost(BOUND).until(() -> hasBlindWrites("a") && hasBlindWrites("b"));
-    var unused = kv.write(pair(0));
+    var _ = kv.write(pair(0));
   }
 
   @AfterEach
@@ -87,7 +87,7 @@ class IndependentGroupsTest {
         .isInstanceOf(Outcome.Prepared.class);
     KeyRange free = KeyRange.of(null, locked);
     KvMap<String, String> map = kv.map("b/", Codec.utf8(), Codec.utf8());
-    var unused = map.put("x", "y");
+    var _ = map.put("x", "y");
 
     assertThat(kv.getAll(List.of(A, B))).hasSize(2);
     assertThat(kv.getAll(List.of(B, bytes("bz")))).hasSize(1);
@@ -151,7 +151,7 @@ class IndependentGroupsTest {
     List<CommitEvent> events = new CopyOnWriteArrayList<>();
     kv.watch(A_AND_B, kv.readTimestamp(A_AND_B, ReadOptions.linearizable()))
         .subscribe(into(events));
-    var unused = kv.put(A, A);
+    var _ = kv.put(A, A);
     await().atMost(BOUND).until(() -> events.size() == 1);
 
     // Maintenance may add an entry at any time, so a quiet second is searched for.
@@ -200,16 +200,15 @@ class IndependentGroupsTest {
   void aBodyThatReadsNothingRunsOnceBesideAnotherWriter() {
     AtomicInteger runs = new AtomicInteger();
 
-    boolean unused =
-        kv.transact(
-            tx -> {
-              tx.put(A, A);
-              tx.put(B, A);
-              if (runs.incrementAndGet() == 1) {
-                var unusedPut = CompletableFuture.supplyAsync(() -> kv.put(B, B)).join();
-              }
-              return true;
-            });
+    boolean _ =
+        kv.transact(tx -> {
+          tx.put(A, A);
+          tx.put(B, A);
+          if (runs.incrementAndGet() == 1) {
+            var unusedPut = CompletableFuture.supplyAsync(() -> kv.put(B, B)).join();
+          }
+          return true;
+        });
 
     assertThat(runs).hasValue(1);
     assertThat(kv.get(B)).isEqualTo(A);
@@ -225,7 +224,7 @@ class IndependentGroupsTest {
           CompletableFuture.runAsync(
               () -> {
                 while (!ended.get()) {
-                  var unused = kv.write(pair(writes.incrementAndGet()));
+                  var _ = kv.write(pair(writes.incrementAndGet()));
                 }
               },
               task -> new Thread(task).start()));

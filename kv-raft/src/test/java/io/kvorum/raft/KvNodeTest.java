@@ -187,11 +187,9 @@ class KvNodeTest {
       assertThatThrownBy(() -> node.kv().write(List.of()))
           .isInstanceOf(InvalidArgumentException.class);
       byte[] half = new byte[9 << 20];
-      assertThatThrownBy(
-              () ->
-                  node.kv()
-                      .write(
-                          List.of(Mutation.put(bytes("x"), half), Mutation.put(bytes("y"), half))))
+      assertThatThrownBy(() ->
+              node.kv()
+                  .write(List.of(Mutation.put(bytes("x"), half), Mutation.put(bytes("y"), half))))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("allowed are");
       assertThatThrownBy(() -> node.kv().withTimeout(Duration.ZERO))
@@ -299,14 +297,12 @@ class KvNodeTest {
             .hasMessageContaining("milliseconds since 1970 times 65,536");
         assertThatThrownBy(() -> node.kv().putStream(k, new ByteArrayInputStream(k), over))
             .isInstanceOf(InvalidArgumentException.class);
-        assertThatThrownBy(
-                () ->
-                    node.kv()
-                        .transact(
-                            tx -> {
-                              tx.put(k, k, over);
-                              return "done";
-                            }))
+        assertThatThrownBy(() ->
+                node.kv()
+                    .transact(tx -> {
+                      tx.put(k, k, over);
+                      return "done";
+                    }))
             .isInstanceOf(InvalidArgumentException.class);
       }
       assertThat(node.logBacklog().lastIndex()).isEqualTo(last);
@@ -324,13 +320,12 @@ class KvNodeTest {
       AtomicLong commitTs = new AtomicLong();
       long expireAt =
           node.kv()
-              .transact(
-                  tx -> {
-                    long soon = tx.readTimestamp() + (Duration.ofSeconds(2).toMillis() << 16);
-                    tx.put(bytes("k"), bytes("v"), soon);
-                    tx.onCommit(commit -> commitTs.set(commit.timestamp()));
-                    return soon;
-                  });
+              .transact(tx -> {
+                long soon = tx.readTimestamp() + (Duration.ofSeconds(2).toMillis() << 16);
+                tx.put(bytes("k"), bytes("v"), soon);
+                tx.onCommit(commit -> commitTs.set(commit.timestamp()));
+                return soon;
+              });
       assertThat(commitTs.get()).isLessThan(expireAt);
     }
   }
@@ -339,17 +334,16 @@ class KvNodeTest {
   @Test
   void aBodyThatTakesLongerThanWhatItWritesLivesRunsOnce() {
     try (KvNode node = KvNode.open(dir)) {
-      Commit unused = node.kv().put(bytes("a"), bytes("1"));
+      var _ = node.kv().put(bytes("a"), bytes("1"));
       AtomicLong runs = new AtomicLong();
       String result =
           node.kv()
-              .transact(
-                  tx -> {
-                    long began = System.currentTimeMillis();
-                    await().until(() -> System.currentTimeMillis() > began + 1_500);
-                    tx.put(bytes("k"), bytes("v"), tx.readTimestamp() + (1_000L << 16));
-                    return "run " + runs.incrementAndGet();
-                  });
+              .transact(tx -> {
+                long began = System.currentTimeMillis();
+                await().until(() -> System.currentTimeMillis() > began + 1_500);
+                tx.put(bytes("k"), bytes("v"), tx.readTimestamp() + (1_000L << 16));
+                return "run " + runs.incrementAndGet();
+              });
       assertThat(result).isEqualTo("run " + runs.get());
       assertThat(runs.get()).isLessThan(3); // a second one if the machine was slow at first
     }

@@ -54,7 +54,7 @@ class LeaderChangeTest {
     for (String id : List.of("n1", "n2", "n3")) {
       start(id);
     }
-    Commit unused = node("n1").kv().withTimeout(PATIENCE).put("first".getBytes(UTF_8), VALUE);
+    var _ = node("n1").kv().withTimeout(PATIENCE).put("first".getBytes(UTF_8), VALUE);
   }
 
   private void start(String id) {

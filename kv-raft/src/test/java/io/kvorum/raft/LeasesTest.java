@@ -137,7 +137,7 @@ class LeasesTest {
 
   @Test
   void aBusyLockIsToldFromAnOutage() {
-    HeldLock unused = lease.permit("pool", 2, Duration.ZERO);
+    var _ = lease.permit("pool", 2, Duration.ZERO);
     assertThat(lease.tryPermit("pool", 2)).isNotNull();
     assertThat(lease.tryPermit("pool", 2)).isNull();
     assertThatThrownBy(() -> lease.permit("pool", 2, Duration.ofMillis(20)))
@@ -153,7 +153,7 @@ class LeasesTest {
 
   @Test
   void badCallsAreRefusedAndLeaveNothing() {
-    HeldLock unused = lease.lock("x", PATIENCE);
+    var _ = lease.lock("x", PATIENCE);
     assertThatThrownBy(() -> lease.permit("x", 2, PATIENCE))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("in use with 1 permits");
@@ -204,7 +204,7 @@ class LeasesTest {
       CompletableFuture<Boolean> told = new CompletableFuture<>();
       lock.onLost(() -> told.complete(true));
       CompletableFuture<HeldLock> next = lease.lockAsync("job", PATIENCE);
-      var unused = kv.delete(new LockKeys.SeatKey("job", 0).encode());
+      var _ = kv.delete(new LockKeys.SeatKey("job", 0).encode());
       assertThatThrownBy(() -> services.guardedBy(lock).put("a", "late"))
           .isInstanceOf(LockLostException.class);
       assertThat(next.join().token()).isGreaterThan(lock.token());

@@ -55,7 +55,7 @@ class LeftBehindTest {
     node = KvNode.open(dir);
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     for (String group : List.of("a", "m")) {
-      var unused = node.groups().add(group, members).awaitLeader(BOUND);
+      var _ = node.groups().add(group, members).awaitLeader(BOUND);
     }
     node.groups().route(Routes.all("a").from(M, "m"));
     kv = node.groups().sharded();
@@ -145,7 +145,7 @@ class LeftBehindTest {
         .until(() -> prepared(coordinator) + prepared(participant) + unsettled(coordinator) == 0);
     assertThat(kv.get(A)).isEqualTo(value);
     assertThat(kv.get(M)).isEqualTo(value);
-    var unused = kv.withTimeout(BOUND).write(List.of(put(A), put(M)));
+    var _ = kv.withTimeout(BOUND).write(List.of(put(A), put(M)));
     assertThat(carryOut(participant, new Request.Prepare(id, write(M), 0)))
         .as("a prepare that was under way")
         .isNotInstanceOf(Outcome.Prepared.class);

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
@@ -40,7 +39,7 @@ class LongTransactionsTest {
   void start() {
     node = KvNode.builder().dataDir(dir).retention(Duration.ofSeconds(1)).start();
     kv = node.kv();
-    Commit unused = kv.put(KEY, KEY);
+    var _ = kv.put(KEY, KEY);
   }
 
   @AfterEach
@@ -52,23 +51,20 @@ class LongTransactionsTest {
   private void outlive(long ts) {
     await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () -> {
-              Commit unused = kv.put(OTHER, OTHER); // time passes with the entries
-              return catchThrowable(() -> kv.get(KEY, ReadOptions.at(ts)))
-                  instanceof ReadTimestampCompactedException;
-            });
+        .until(() -> {
+          var _ = kv.put(OTHER, OTHER); // time passes with the entries
+          return catchThrowable(() -> kv.get(KEY, ReadOptions.at(ts)))
+              instanceof ReadTimestampCompactedException;
+        });
   }
 
   @Test
   void aReadOfABodyThatOutlivesTheRetentionEndsIt() {
-    assertThatThrownBy(
-            () ->
-                kv.transact(
-                    tx -> {
-                      outlive(tx.readTimestamp());
-                      return tx.get(KEY);
-                    }))
+    assertThatThrownBy(() ->
+            kv.transact(tx -> {
+              outlive(tx.readTimestamp());
+              return tx.get(KEY);
+            }))
         .isInstanceOf(ReadTimestampCompactedException.class);
   }
 
@@ -76,14 +72,13 @@ class LongTransactionsTest {
   void aTransactionWhoseSnapshotIsTooOldToCommitIsRunAgain() {
     AtomicInteger runs = new AtomicInteger();
     int committed =
-        kv.<Integer>transact(
-            tx -> {
-              tx.put(KEY, OTHER);
-              if (runs.incrementAndGet() == 1) {
-                outlive(tx.readTimestamp());
-              }
-              return runs.get();
-            });
+        kv.<Integer>transact(tx -> {
+          tx.put(KEY, OTHER);
+          if (runs.incrementAndGet() == 1) {
+            outlive(tx.readTimestamp());
+          }
+          return runs.get();
+        });
     assertThat(committed).isEqualTo(2);
     assertThat(kv.get(KEY)).isEqualTo(OTHER);
   }
@@ -92,18 +87,16 @@ class LongTransactionsTest {
   void oneThatIsAlwaysTooOldEndsAtItsDeadlineAndHasChangedNothing() {
     long begin = System.nanoTime();
     AtomicInteger runs = new AtomicInteger();
-    assertThatThrownBy(
-            () ->
-                kv.withTimeout(Duration.ofSeconds(4))
-                    .transact(
-                        tx -> {
-                          tx.put(KEY, OTHER);
-                          outlive(tx.readTimestamp());
-                          // Not at the deadline itself: then its outcome might be unknown.
-                          long past = runs.incrementAndGet() == 1 ? 0 : 5_000_000_000L;
-                          await().until(() -> System.nanoTime() - begin > past);
-                          return true;
-                        }))
+    assertThatThrownBy(() ->
+            kv.withTimeout(Duration.ofSeconds(4))
+                .transact(tx -> {
+                  tx.put(KEY, OTHER);
+                  outlive(tx.readTimestamp());
+                  // Not at the deadline itself: then its outcome might be unknown.
+                  long past = runs.incrementAndGet() == 1 ? 0 : 5_000_000_000L;
+                  await().until(() -> System.nanoTime() - begin > past);
+                  return true;
+                }))
         .isInstanceOf(UnavailableException.class);
     assertThat(kv.get(KEY)).isEqualTo(KEY);
   }
@@ -113,11 +106,10 @@ class LongTransactionsTest {
     AtomicReference<Throwable> thrown = new AtomicReference<>();
     AtomicBoolean interrupted = new AtomicBoolean();
     Thread reader =
-        new Thread(
-            () -> {
-              thrown.set(catchThrowable(() -> kv.get(KEY, ReadOptions.at(1L << 62))));
-              interrupted.set(Thread.currentThread().isInterrupted());
-            });
+        new Thread(() -> {
+          thrown.set(catchThrowable(() -> kv.get(KEY, ReadOptions.at(1L << 62))));
+          interrupted.set(Thread.currentThread().isInterrupted());
+        });
     reader.start();
     await().until(() -> reader.getState() == Thread.State.TIMED_WAITING);
     reader.interrupt();

@@ -66,7 +66,7 @@ class LostCoordinatorTest {
 
   private static Replica add(KvNode node, String group) {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
-    var unused = node.groups().add(group, members).awaitLeader(BOUND);
+    var _ = node.groups().add(group, members).awaitLeader(BOUND);
     return node.groups().get(group).replica();
   }
 

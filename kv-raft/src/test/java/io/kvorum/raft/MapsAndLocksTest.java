@@ -66,12 +66,11 @@ class MapsAndLocksTest {
   }
 
   private static void transact(ReplicatedKv store, Consumer<Transaction> body) {
-    boolean unused =
-        store.transact(
-            tx -> {
-              body.accept(tx);
-              return true;
-            });
+    boolean _ =
+        store.transact(tx -> {
+          body.accept(tx);
+          return true;
+        });
   }
 
   @Test
@@ -82,11 +81,10 @@ class MapsAndLocksTest {
       AtomicInteger tries = new AtomicInteger();
       KvMap<String, String> guarded =
           map(kv, "registry/")
-              .guardedBy(
-                  tx -> {
-                    tries.incrementAndGet();
-                    lock.check(tx);
-                  });
+              .guardedBy(tx -> {
+                tries.incrementAndGet();
+                lock.check(tx);
+              });
 
       assertThatThrownBy(() -> lease.register(guarded, "a", "late"))
           .isInstanceOf(LockLostException.class);
@@ -155,6 +153,7 @@ class MapsAndLocksTest {
 
   @Test
   @Tag("slow")
+  @SuppressWarnings("ReferenceEquality")
   void aMapNeverWritesIntoAnotherStore() {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     KvGroup group = node.groups().add("other", members);
@@ -233,11 +232,10 @@ class MapsAndLocksTest {
     try (KvMirror<String, String> mirror = moved) {
       Awaitility.await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                System.gc();
-                return forgotten.get() == null;
-              });
+          .until(() -> {
+            System.gc();
+            return forgotten.get() == null;
+          });
       map(kv, "left/").put("k", "v");
       mirror.moveTo(map(kv, "left/"));
       Awaitility.await().atMost(PATIENCE).until(() -> mirror.containsKey("k"));
@@ -342,10 +340,9 @@ class MapsAndLocksTest {
     KvMap<String, String> config = map(kv, "config/");
     try (KvMirror<String, String> mirror = config.mirror(9, PATIENCE)) {
       List<String> heard = new CopyOnWriteArrayList<>();
-      mirror.onChange(
-          (key, before, now) -> {
-            throw new AssertionError("as the test wants");
-          });
+      mirror.onChange((key, before, now) -> {
+        throw new AssertionError("as the test wants");
+      });
       mirror.onChange((key, before, now) -> heard.add(key));
       config.put("a", "1");
       mirror.await(config.put("b", "2").timestamp(), PATIENCE);

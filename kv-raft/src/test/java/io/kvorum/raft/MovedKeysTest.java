@@ -78,7 +78,7 @@ class MovedKeysTest {
 
   private void add(String group) {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
-    var unused = node.groups().add(group, members).awaitLeader(PATIENCE);
+    var _ = node.groups().add(group, members).awaitLeader(PATIENCE);
   }
 
   @Test
@@ -86,7 +86,7 @@ class MovedKeysTest {
     byte[] large = new byte[9 << 20]; // three parts beside the log
     new Random(1).nextBytes(large);
     for (int i = 0; i < 3_000; i++) {
-      var unused = kv.putAsync(numbered(i), bytes("value " + i));
+      var _ = kv.putAsync(numbered(i), bytes("value " + i));
     }
     kv.putStream(bytes("nlarge"), new ByteArrayInputStream(large));
     long written = kv.put(bytes("nshort"), bytes("1"), Duration.ofSeconds(2)).timestamp();
@@ -126,7 +126,7 @@ class MovedKeysTest {
 
   private void putLongKeys() {
     for (int i = 0; i < LONG_KEYS; i++) {
-      var unused = kv.putAsync(longKey(i), bytes("1"));
+      var _ = kv.putAsync(longKey(i), bytes("1"));
     }
     Awaitility.await().atMost(PATIENCE).until(() -> kv.scan(BUSY, 10_000).size() == LONG_KEYS);
   }
@@ -183,16 +183,14 @@ class MovedKeysTest {
     kv.put(bytes("n"), bytes("1"));
     IllegalStateException gone = new IllegalStateException("n is gone");
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(2);
-    assertThatThrownBy(
-            () ->
-                kv.withTimeout(Duration.ofSeconds(1))
-                    .transact(
-                        tx -> {
-                          moveAllOfIt();
-                          assertThat(tx.get(bytes("n"))).isNull();
-                          Awaitility.await().until(() -> System.nanoTime() - end > 0);
-                          throw gone;
-                        }))
+    assertThatThrownBy(() ->
+            kv.withTimeout(Duration.ofSeconds(1))
+                .transact(tx -> {
+                  moveAllOfIt();
+                  assertThat(tx.get(bytes("n"))).isNull();
+                  Awaitility.await().until(() -> System.nanoTime() - end > 0);
+                  throw gone;
+                }))
         .isInstanceOf(UnavailableException.class)
         .hasSuppressedException(gone);
   }
@@ -201,11 +199,10 @@ class MovedKeysTest {
   void aBodyThatFailsForWantOfAMovedKeyRunsAgain() {
     kv.put(bytes("n"), bytes("1"));
     String found =
-        kv.transact(
-            tx -> {
-              moveAllOfIt();
-              return text(Optional.ofNullable(tx.get(bytes("n"))).orElseThrow(AssertionError::new));
-            });
+        kv.transact(tx -> {
+          moveAllOfIt();
+          return text(Optional.ofNullable(tx.get(bytes("n"))).orElseThrow(AssertionError::new));
+        });
     assertThat(found).isEqualTo("1");
   }
 
@@ -219,7 +216,7 @@ class MovedKeysTest {
   @Test
   void aPrefixOverTwoGroupsIsDeletedInBoth() throws InterruptedException {
     for (int i = 0; i < 2_500; i++) {
-      var unused = kv.putAsync(numbered(i), bytes("1"));
+      var _ = kv.putAsync(numbered(i), bytes("1"));
     }
     kv.put(bytes("o"), bytes("stays"));
     move(KeyRange.of(bytes("n1200"), bytes("n1300")), "b");

@@ -21,7 +21,7 @@ final class NewLearnerTest {
   @Test
   void itsCopyHoldsUpNoChangeOfTheMembers(@TempDir Path dir) throws IOException {
     try (KvNode node = KvNode.open(dir)) {
-      String unused = node.awaitLeader(Duration.ofMinutes(1));
+      var _ = node.awaitLeader(Duration.ofMinutes(1));
       RaftGroup leader = node.groups().first().server();
       SortedMap<String, String> learners = new TreeMap<>();
       for (String id : List.of("n2", "n3")) {

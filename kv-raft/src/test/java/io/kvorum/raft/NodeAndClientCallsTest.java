@@ -92,7 +92,7 @@ class NodeAndClientCallsTest {
   private static Guard adding(ReplicatedKv kv, byte[] key, IntConsumer afterRun) {
     AtomicInteger runs = new AtomicInteger();
     return tx -> {
-      byte[] unused = tx.get(Arrays.copyOf(key, key.length + 1));
+      var _ = tx.get(Arrays.copyOf(key, key.length + 1));
       CompletableFuture.runAsync(
               () -> {
                 UpdateResult unusedSum = kv.update(Update.add(key, 10));
@@ -136,7 +136,7 @@ class NodeAndClientCallsTest {
     byte[] key = key("c");
     ReplicatedKv kv = groups.node.kv(); // the time of this log reaches no other group
     long end = LogTime.after(kv.put(key, key).timestamp(), 180_000);
-    Commit unused = kv.write(List.of(Mutation.put(key, Codec.int64().encode(40L), end)));
+    var _ = kv.write(List.of(Mutation.put(key, Codec.int64().encode(40L), end)));
     Router router = groups.node.groups().first().router();
     Object unusedLeap =
         router
@@ -162,7 +162,7 @@ class NodeAndClientCallsTest {
   void aGuardedExpiryPassesAdds() {
     for (ReplicatedKv kv : stores()) {
       byte[] hot = key("a");
-      UpdateResult unused = kv.update(Update.add(hot, 1));
+      var _ = kv.update(Update.add(hot, 1));
       UpdateResult result =
           kv.guardedBy(adding(kv, hot, run -> assertThat(run).isLessThan(3)))
               .write(List.of(Mutation.delete(key("b"))), List.of(Update.expireAfter(hot, HOUR)));
@@ -178,7 +178,7 @@ class NodeAndClientCallsTest {
     for (ReplicatedKv kv : stores()) {
       for (boolean isAsync : List.of(true, false)) {
         byte[] hot = key("a");
-        UpdateResult unused = kv.update(Update.add(hot, 1));
+        var _ = kv.update(Update.add(hot, 1));
         ReplicatedKv guarded =
             kv.guardedBy(
                 adding(
@@ -203,7 +203,7 @@ class NodeAndClientCallsTest {
     Queue<Request> seen = routes.get(1).seen;
     for (int length : List.of(8, 100_000)) {
       byte[] key = key("a");
-      Commit unused = groups.kv.put(key, new byte[length]);
+      var _ = groups.kv.put(key, new byte[length]);
       seen.clear();
       assertThat(groups.kv.update(Update.expireAfter(key, HOUR)).isApplied()).isTrue();
       assertThat(groups.kv.updateAsync(Update.expireAfter(key, HOUR)).join().isApplied()).isTrue();
@@ -221,7 +221,7 @@ class NodeAndClientCallsTest {
   void aCounterAtZeroIsDeletedByASecondCall() {
     byte[] key = key("a");
     Update deleteAtZero = Update.compareAndDelete(key, Codec.int64().encode(0L));
-    UpdateResult unused = groups.kv.update(Update.add(key, 2));
+    var _ = groups.kv.update(Update.add(key, 2));
     for (long left : List.of(1L, 0L)) {
       assertThat(groups.kv.update(Update.add(key, -1)).numbers()).containsExactly(left);
       assertThat(groups.kv.update(deleteAtZero).isApplied()).isEqualTo(left == 0);
@@ -234,18 +234,17 @@ class NodeAndClientCallsTest {
       byte[] a = key("a");
       byte[] b = key("b");
       byte[] own = key("a");
-      Commit unused = kv.write(List.of(Mutation.put(a, new byte[1 << 20]), Mutation.put(b, b)));
+      var _ = kv.write(List.of(Mutation.put(a, new byte[1 << 20]), Mutation.put(b, b)));
       KeyValue first = new KeyValue(a, new byte[1 << 20]);
       assertThat(kv.getAll(List.of(a, own, a))).containsExactly(first, first);
       assertThat(kv.getAll(List.of(b, own, a, b)))
           .containsExactly(new KeyValue(b, b), first, new KeyValue(b, b));
       List<KeyValue> seen =
-          kv.transact(
-              tx -> {
-                tx.put(own, own);
-                tx.delete(a);
-                return tx.getAll(List.of(b, a, own));
-              });
+          kv.transact(tx -> {
+            tx.put(own, own);
+            tx.delete(a);
+            return tx.getAll(List.of(b, a, own));
+          });
       assertThat(seen).containsExactly(new KeyValue(b, b), new KeyValue(own, own));
     }
   }
@@ -256,15 +255,14 @@ class NodeAndClientCallsTest {
       byte[] hot = key("a");
       AtomicInteger runs = new AtomicInteger();
       List<KeyValue> seen =
-          kv.transact(
-              tx -> {
-                List<KeyValue> found = tx.getAll(List.of(hot));
-                if (runs.incrementAndGet() == 1) {
-                  CompletableFuture.runAsync(() -> kv.put(hot, hot)).join();
-                }
-                tx.delete(key("a"));
-                return found;
-              });
+          kv.transact(tx -> {
+            List<KeyValue> found = tx.getAll(List.of(hot));
+            if (runs.incrementAndGet() == 1) {
+              CompletableFuture.runAsync(() -> kv.put(hot, hot)).join();
+            }
+            tx.delete(key("a"));
+            return found;
+          });
       assertThat(seen).hasSize(1);
     }
   }
@@ -275,16 +273,14 @@ class NodeAndClientCallsTest {
     for (ReplicatedKv kv : List.of(client.kv(), client.sharded())) {
       AtomicReference<byte[]> late = new AtomicReference<>();
       byte[] key = key("a");
-      Commit unused = kv.put(key, key);
-      assertThatThrownBy(
-              () ->
-                  kv.withTimeout(timeout)
-                      .transact(
-                          tx -> {
-                            byte[] unusedValue = tx.get(key);
-                            await().pollDelay(timeout).until(() -> true); // the deadline has passed
-                            return late.getAndSet(tx.get(key));
-                          }))
+      var _ = kv.put(key, key);
+      assertThatThrownBy(() ->
+              kv.withTimeout(timeout)
+                  .transact(tx -> {
+                    byte[] unusedValue = tx.get(key);
+                    await().pollDelay(timeout).until(() -> true); // the deadline has passed
+                    return late.getAndSet(tx.get(key));
+                  }))
           .isInstanceOf(UnavailableException.class);
       assertThat(late.get()).isNull();
     }
@@ -318,13 +314,12 @@ class NodeAndClientCallsTest {
   void aSequenceReservesABlockInsideABody() {
     Sequence ids = groups.kv.sequence("a/ids", 1);
     long sum =
-        groups.kv.transact(
-            tx -> {
-              long both = ids.next() + ids.next();
-              assertThatThrownBy(() -> groups.kv.delete(key("a")))
-                  .isInstanceOf(IllegalStateException.class);
-              return both;
-            });
+        groups.kv.transact(tx -> {
+          long both = ids.next() + ids.next();
+          assertThatThrownBy(() -> groups.kv.delete(key("a")))
+              .isInstanceOf(IllegalStateException.class);
+          return both;
+        });
     assertThat(sum).isEqualTo(3);
   }
 

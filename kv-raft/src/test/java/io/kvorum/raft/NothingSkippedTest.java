@@ -74,12 +74,11 @@ class NothingSkippedTest {
       long moved = kv.put(busy, busy).timestamp();
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () -> {
-                kv.put(busy, busy);
-                assertThatThrownBy(() -> kv.get(busy, ReadOptions.at(moved)))
-                    .isInstanceOf(ReadTimestampCompactedException.class);
-              });
+          .untilAsserted(() -> {
+            kv.put(busy, busy);
+            assertThatThrownBy(() -> kv.get(busy, ReadOptions.at(moved)))
+                .isInstanceOf(ReadTimestampCompactedException.class);
+          });
       node.groups().move(KeyRange.prefix("c".getBytes(UTF_8)), "b", PATIENCE); // forgets the first
       kv.put(A, Z);
       assertThat(Watched.of(kv, KeyRange.prefix(A), before).next())
@@ -94,10 +93,10 @@ class NothingSkippedTest {
     long lost;
     try (KvNode node = node("old").start()) {
       kept = node.kv().put(A, A).timestamp();
-      var unused = node.backup(backups);
+      var _ = node.backup(backups);
       lost = node.kv().delete(A).timestamp();
     }
-    var unused = node("new").restore(backups);
+    var _ = node("new").restore(backups);
     try (KvNode node = node("new").start()) {
       checkRestored(node.kv(), kept, lost);
     }
@@ -112,10 +111,10 @@ class NothingSkippedTest {
       add(node, "a", "b");
       node.groups().route(ROUTES);
       kept = node.groups().sharded().put(A, A).timestamp();
-      var unused = node.groups().backup(backups);
+      var _ = node.groups().backup(backups);
       lost = node.groups().sharded().delete(A).timestamp();
     }
-    var unused = node("new").restore(backups);
+    var _ = node("new").restore(backups);
     try (KvNode node = node("new").start()) {
       checkRestored(node.groups().sharded(), kept, lost);
     }

@@ -93,11 +93,10 @@ class ObservedNodeTest {
     node.addTimeObserver(tracer);
     CompletableFuture<Boolean> call =
         node.kv()
-            .transactAsync(
-                tx -> {
-                  tx.put(KEY, VALUE);
-                  return returned.join();
-                });
+            .transactAsync(tx -> {
+              tx.put(KEY, VALUE);
+              return returned.join();
+            });
     returned.complete(true);
 
     assertThat(call).succeedsWithin(Duration.ofSeconds(20));

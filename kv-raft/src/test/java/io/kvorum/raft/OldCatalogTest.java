@@ -104,7 +104,7 @@ class OldCatalogTest {
   void theOutcomeOfAWriteInTheNewGroupIsTold(@TempDir Path dir, @TempDir Path other) {
     try (KvNode node = KvNode.open(dir);
         Scheduler scheduler = Scheduler.SYSTEM.open("late")) {
-      var unused = add(node, "a");
+      var _ = add(node, "a");
       node.groups().route(Routes.all("a"));
       Sharding late = lateNode(node, other, scheduler);
       try {
@@ -134,7 +134,7 @@ class OldCatalogTest {
     Scheduler stopped = Scheduler.SYSTEM.open("late");
     stopped.close();
     try (KvNode node = KvNode.open(dir)) {
-      var unused = add(node, "a");
+      var _ = add(node, "a");
       Sharding late = lateNode(node, other, stopped);
       try {
         late.start();
@@ -176,7 +176,7 @@ class OldCatalogTest {
 
   private static Replica add(KvNode node, String group) {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
-    var unused = node.groups().add(group, members).awaitLeader(BOUND);
+    var _ = node.groups().add(group, members).awaitLeader(BOUND);
     return node.groups().get(group).replica();
   }
 

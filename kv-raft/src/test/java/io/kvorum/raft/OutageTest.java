@@ -78,7 +78,7 @@ class OutageTest {
       assertThat(List.of(ofClient, ofNode)).map(client.kv()::outcomeOf).isEqualTo(outcomes);
 
       try (Lease lease = Lease.open(client.kv(), Duration.ofMinutes(5))) {
-        var unused = lease.lead("billing", "ann", PATIENCE);
+        var _ = lease.lead("billing", "ann", PATIENCE);
         node.close();
         skipped.skip(Duration.ofDays(30).toNanos());
         ReplicatedKv restarted = start().kv();

@@ -54,23 +54,20 @@ class OvertakenJoinTest {
                   .electionTimeout(Duration.ofSeconds(30), Duration.ofSeconds(60)))) {
         await()
             .atMost(PATIENCE)
-            .untilAsserted(
-                () -> {
-                  assertThatThrownBy(
-                          () -> n1.addMember("n3", nodes.address(3), Duration.ofSeconds(1)))
-                      .isInstanceOf(KvException.class);
-                  assertThat(n1.members()).containsKey(dying.id());
-                });
+            .untilAsserted(() -> {
+              assertThatThrownBy(() -> n1.addMember("n3", nodes.address(3), Duration.ofSeconds(1)))
+                  .isInstanceOf(KvException.class);
+              assertThat(n1.members()).containsKey(dying.id());
+            });
       }
       KvNode next = nodes.start(nodes.described(2).seeds(nodes.address(1)));
 
       await()
           .atMost(PATIENCE.multipliedBy(3))
-          .until(
-              () -> {
-                var unused = n1.kv().put(new byte[] {1}, new byte[] {2}); // ten times a second
-                return next.ready().isYes();
-              });
+          .until(() -> {
+            var _ = n1.kv().put(new byte[] {1}, new byte[] {2}); // ten times a second
+            return next.ready().isYes();
+          });
 
       assertThat(n1.members()).containsOnlyKeys("n1", "n2");
     }

@@ -29,12 +29,11 @@ final class ProbesNeverWaitTest {
     AtomicInteger readings = new AtomicInteger();
     AtomicBoolean hasAsked = new AtomicBoolean();
     NodeBuilder builder = new NodeBuilder();
-    builder.freeBytes(
-        () -> {
-          hasAsked.compareAndSet(false, Thread.currentThread().equals(prober));
-          readings.incrementAndGet();
-          return 1L << 40;
-        });
+    builder.freeBytes(() -> {
+      hasAsked.compareAndSet(false, Thread.currentThread().equals(prober));
+      readings.incrementAndGet();
+      return 1L << 40;
+    });
     try (KvNode node = builder.dataDir(dir).start()) {
       node.awaitLeader(PATIENCE);
       hasAsked.set(false);

@@ -57,7 +57,7 @@ class RecoveryTest {
         KvNode n2 = ofThree(2);
         KvNode n3 = ofThree(3)) {
       written = n2.kv().withTimeout(PATIENCE).put(KEY, KEY).position();
-      LogPosition unused = n1.awaitApplied(written.index(), PATIENCE);
+      var _ = n1.awaitApplied(written.index(), PATIENCE);
       assertThatThrownBy(() -> Recovery.open(folder.resolve("n1")))
           .isInstanceOf(StoreLockedException.class);
       assertThat(n3.id()).isEqualTo("n3");

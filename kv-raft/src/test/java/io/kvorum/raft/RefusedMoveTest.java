@@ -120,16 +120,15 @@ final class RefusedMoveTest {
     NodeBuilder builder = (NodeBuilder) KvNode.builder().dataDir(dir);
     node =
         builder
-            .route(
-                real -> {
-                  Way way = new Way(real);
-                  ways.add(way);
-                  return way;
-                })
+            .route(real -> {
+              Way way = new Way(real);
+              ways.add(way);
+              return way;
+            })
             .start();
     for (String group : List.of("a", "b", "c")) {
       String members = node.id() + "=" + node.members().values().iterator().next().address();
-      var unused = node.groups().add(group, members).awaitLeader(PATIENCE);
+      var _ = node.groups().add(group, members).awaitLeader(PATIENCE);
     }
     node.groups().route(Routes.all("a").from(bytes("x"), "b").from(bytes("y"), "c"));
     kv = node.groups().sharded();

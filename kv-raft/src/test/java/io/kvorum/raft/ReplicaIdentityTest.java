@@ -55,6 +55,10 @@ class ReplicaIdentityTest {
 
   @Test
   void itsOwnerFindsItsDataAgain() {
+    assertOwnerFindsItsData();
+  }
+
+  private void assertOwnerFindsItsData() {
     try (KvNode node = start("a: \n#b", "n1")) {
       assertThat(node.kv().get(KEY)).isEqualTo(KEY);
     }
@@ -70,7 +74,7 @@ class ReplicaIdentityTest {
     assertThatThrownBy(() -> start("a: \n#b", "n2"))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("this node is configured as replica n2 of cluster a: \n#b");
-    itsOwnerFindsItsDataAgain();
+    assertOwnerFindsItsData();
   }
 
   @Test
@@ -127,7 +131,7 @@ class ReplicaIdentityTest {
     Files.writeString(file, text.toString().strip());
     isRefusedByName(file);
     Files.writeString(file, text.toString());
-    itsOwnerFindsItsDataAgain();
+    assertOwnerFindsItsData();
   }
 
   @Test
@@ -143,7 +147,7 @@ class ReplicaIdentityTest {
     Files.write(file, new byte[0]);
     isRefusedByName(file);
     Files.delete(file); // as the refusal advises
-    itsOwnerFindsItsDataAgain();
+    assertOwnerFindsItsData();
   }
 
   private void isRefusedByName(Path file) {
@@ -174,7 +178,7 @@ class ReplicaIdentityTest {
         .hasMessageContaining("is missing, although the directory has been used before");
     assertThat(dir.resolve(part)).doesNotExist();
     Files.move(folder.resolve("away"), dir.resolve(part));
-    itsOwnerFindsItsDataAgain();
+    assertOwnerFindsItsData();
   }
 
   @ParameterizedTest

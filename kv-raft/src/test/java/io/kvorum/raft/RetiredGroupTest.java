@@ -54,7 +54,7 @@ final class RetiredGroupTest {
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3);
       String ofB = "n2=" + nodes.address(2) + ",n3=" + nodes.address(3);
-      KvGroup unused = n2.groups().add("b", ofB);
+      var _ = n2.groups().add("b", ofB);
       String unusedLeader = n3.groups().add("b", ofB).awaitLeader(PATIENCE);
       unusedLeader = n1.groups().add("a", nodes.members(1)).awaitLeader(PATIENCE);
       KvGroups groups = n1.groups();
@@ -88,10 +88,9 @@ final class RetiredGroupTest {
       KvNode back = nodes.start(3, 3);
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  back.groups().all().isEmpty()
-                      && !Files.exists(nodes.dir(3).resolve("groups/b/store")));
+          .until(() ->
+              back.groups().all().isEmpty()
+                  && !Files.exists(nodes.dir(3).resolve("groups/b/store")));
     }
   }
 

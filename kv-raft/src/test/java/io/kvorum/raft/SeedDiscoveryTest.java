@@ -146,11 +146,10 @@ class SeedDiscoveryTest {
   private static KvNode awaitReady(KvNode node) {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              assertThat(node.ready().isYes()).as(node.ready().reason()).isTrue();
-              assertThat(node.featureLevel()).isGreaterThanOrEqualTo(Request.HISTORY_LEVEL);
-            });
+        .untilAsserted(() -> {
+          assertThat(node.ready().isYes()).as(node.ready().reason()).isTrue();
+          assertThat(node.featureLevel()).isGreaterThanOrEqualTo(Request.HISTORY_LEVEL);
+        });
     return node;
   }
 }

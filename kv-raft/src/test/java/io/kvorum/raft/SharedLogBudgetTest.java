@@ -47,12 +47,11 @@ final class SharedLogBudgetTest {
         long most = SCHEDULE_VALUES * 3 / 2 + names.size() * 8L;
         await()
             .atMost(PATIENCE)
-            .untilAsserted(
-                () -> {
-                  assertThat(groups.stream().mapToLong(SharedLogBudgetTest::keptValues).sum())
-                      .isLessThan(most);
-                  assertThat(groups).allMatch(group -> cachedBytes(group) == 0);
-                });
+            .untilAsserted(() -> {
+              assertThat(groups.stream().mapToLong(SharedLogBudgetTest::keptValues).sum())
+                  .isLessThan(most);
+              assertThat(groups).allMatch(group -> cachedBytes(group) == 0);
+            });
       }
     }
   }

@@ -159,7 +159,7 @@ class SnapshotRoundsTest {
     write("a", Mutation.put(A, OLD));
     beforeQuestion =
         number -> {
-          var unused = groups.kv.putAsync(A, NEW);
+          var _ = groups.kv.putAsync(A, NEW);
           Scheduler.SYSTEM.pause(Duration.ofMillis(150).toNanos(), "on the line");
         };
 
@@ -202,6 +202,7 @@ class SnapshotRoundsTest {
     groups.carryOut(group, new Request.Write(List.of(mutation)));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private GroupClient overTheLine(String name) {
     GroupClient real = groups.replica(name).router().group();
     TimestampSource timestamps =

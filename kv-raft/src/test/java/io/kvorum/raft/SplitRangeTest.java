@@ -69,7 +69,7 @@ class SplitRangeTest {
 
   private static KvGroups routed(KvNode node) {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
-    var unused = node.groups().add("a", members).awaitLeader(BOUND);
+    var _ = node.groups().add("a", members).awaitLeader(BOUND);
     node.groups().route(Routes.all("a"));
     return node.groups();
   }

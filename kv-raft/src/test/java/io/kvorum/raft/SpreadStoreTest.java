@@ -61,7 +61,7 @@ class SpreadStoreTest {
     node = KvNode.open(dir);
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     for (String group : List.of("a", "b")) {
-      var unused = node.groups().add(group, members).awaitLeader(PATIENCE);
+      var _ = node.groups().add(group, members).awaitLeader(PATIENCE);
     }
     node.groups().route(Routes.all("a").from(BORDER, "b"));
     kv = node.groups().sharded();
@@ -80,12 +80,11 @@ class SpreadStoreTest {
       Commit write =
           kv.write(List.of(Mutation.put(bytes("a"), BORDER), Mutation.delete(bytes("b"))));
       AtomicReference<Commit> transaction = new AtomicReference<>();
-      kv.transact(
-          tx -> {
-            tx.put(bytes("c"), Objects.requireNonNull(tx.get(bytes("a"))));
-            tx.onCommit(transaction::set);
-            return "";
-          });
+      kv.transact(tx -> {
+        tx.put(bytes("c"), Objects.requireNonNull(tx.get(bytes("a"))));
+        tx.onCommit(transaction::set);
+        return "";
+      });
       long entries =
           Objects.requireNonNull(transaction.get()).position().index() - write.position().index();
       assertThat(entries).isPositive();
@@ -102,7 +101,7 @@ class SpreadStoreTest {
       assertThat(System.nanoTime() - end).as("writes of a millisecond end in time").isNegative();
       String key = "n" + i;
       try {
-        Commit unused = kv.withTimeout(Duration.ofMillis(1)).put(bytes(key), bytes("v"));
+        var _ = kv.withTimeout(Duration.ofMillis(1)).put(bytes(key), bytes("v"));
       } catch (OutcomeUnknownException e) {
         inDoubt.put(e.requestId().orElseThrow(), key);
       } catch (UnavailableException e) {
@@ -110,15 +109,14 @@ class SpreadStoreTest {
       }
     }
     node.groups().move(KeyRange.from(BORDER), "a", PATIENCE);
-    inDoubt.forEach(
-        (id, key) -> {
-          RequestOutcome outcome = kv.outcomeOf(id);
-          assertThat(outcome)
-              .isInstanceOfAny(RequestOutcome.Committed.class, RequestOutcome.NeverApplied.class);
-          assertThat(kv.get(bytes(key)) != null)
-              .as("%s, %s", key, outcome)
-              .isEqualTo(outcome instanceof RequestOutcome.Committed);
-        });
+    inDoubt.forEach((id, key) -> {
+      RequestOutcome outcome = kv.outcomeOf(id);
+      assertThat(outcome)
+          .isInstanceOfAny(RequestOutcome.Committed.class, RequestOutcome.NeverApplied.class);
+      assertThat(kv.get(bytes(key)) != null)
+          .as("%s, %s", key, outcome)
+          .isEqualTo(outcome instanceof RequestOutcome.Committed);
+    });
   }
 
   @Test
@@ -141,14 +139,13 @@ class SpreadStoreTest {
     Awaitility.await().until(() -> System.currentTimeMillis() > (first >>> 16) + 3_000);
     AtomicReference<Commit> commit = new AtomicReference<>();
     long expireAt =
-        kv.transact(
-            tx -> {
-              long soon = tx.readTimestamp() + (Duration.ofSeconds(2).toMillis() << 16);
-              tx.put(bytes("b"), BORDER);
-              tx.put(bytes("z"), BORDER, soon);
-              tx.onCommit(commit::set);
-              return soon;
-            });
+        kv.transact(tx -> {
+          long soon = tx.readTimestamp() + (Duration.ofSeconds(2).toMillis() << 16);
+          tx.put(bytes("b"), BORDER);
+          tx.put(bytes("z"), BORDER, soon);
+          tx.onCommit(commit::set);
+          return soon;
+        });
     assertThat(Objects.requireNonNull(commit.get()).timestamp()).isLessThan(expireAt);
   }
 
@@ -160,12 +157,11 @@ class SpreadStoreTest {
     for (int writer = 0; writer < WRITERS; writer++) {
       byte[] key = bytes(writer % 2 == 0 ? "a" : "z");
       writers.add(
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < WRITES; i++) {
-                  Commit unused = kv.put(key, bytes("v"));
-                }
-              }));
+          CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < WRITES; i++) {
+              var _ = kv.put(key, bytes("v"));
+            }
+          }));
     }
     List<Long> taken = new ArrayList<>();
     for (int i = 0; i < WRITERS * WRITES; i++) {

@@ -45,7 +45,7 @@ final class StalledProposalTest {
                     .group(nodes.members(3))
                     .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4))));
       }
-      var unused = all.get(0).kv().put(KEY, KEY);
+      var _ = all.get(0).kv().put(KEY, KEY);
       KvNode leader = all.get(Integer.parseInt(all.get(0).awaitLeader(PATIENCE).substring(1)) - 1);
       // A network thread proposes the level. It would wait for the monitor below, with all nodes.
       await().atMost(PATIENCE).until(() -> leader.featureLevel() == FeatureLevel.NEWEST);
@@ -77,11 +77,9 @@ final class StalledProposalTest {
         await()
             .atMost(PATIENCE)
             .during(Duration.ofMillis(300))
-            .until(
-                () ->
-                    server.others().stream()
-                        .allMatch(
-                            other -> server.progress(other).orElseThrow().matchIndex() >= index));
+            .until(() ->
+                server.others().stream()
+                    .allMatch(other -> server.progress(other).orElseThrow().matchIndex() >= index));
       }
 
       assertThat(reply).succeedsWithin(Duration.ofSeconds(20));

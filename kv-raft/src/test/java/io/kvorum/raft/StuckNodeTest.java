@@ -59,16 +59,10 @@ final class StuckNodeTest {
       members.add(id + "=127.0.0.1:" + ReservedPort.next());
     }
     Stream.of("n1", "n2", "n3")
-        .map(
-            id ->
-                new NodeBuilder()
-                    .dataDir(dir.resolve(id))
-                    .peer(id)
-                    .group(String.join(",", members)))
-        .map(
-            builder ->
-                CompletableFuture.supplyAsync(
-                    () -> start(builder), task -> new Thread(task).start()))
+        .map(id ->
+            new NodeBuilder().dataDir(dir.resolve(id)).peer(id).group(String.join(",", members)))
+        .map(builder ->
+            CompletableFuture.supplyAsync(() -> start(builder), task -> new Thread(task).start()))
         .toList()
         .forEach(started -> started.join().kv().put(KEY, KEY));
     return awaitLeader();
@@ -110,20 +104,17 @@ final class StuckNodeTest {
   void anErrorOfTheApplicationsCodeLeavesTheNodeRunning(@TempDir Path dir) {
     KvNode node = start(new NodeBuilder().dataDir(dir));
     Error error = new OutOfMemoryError("of the body");
-    assertThatThrownBy(
-            () ->
-                node.kv()
-                    .transact(
-                        tx -> {
-                          throw error;
-                        }))
+    assertThatThrownBy(() ->
+            node.kv()
+                .transact(tx -> {
+                  throw error;
+                }))
         .isSameAs(error);
     assertThatThrownBy(
             node.kv()
-                    .transactAsync(
-                        tx -> {
-                          throw error;
-                        })
+                    .transactAsync(tx -> {
+                      throw error;
+                    })
                 ::join)
         .hasCause(error);
     assertThat(node.groups().first().isExcused()).succeedsWithin(BOUND);
@@ -212,11 +203,10 @@ final class StuckNodeTest {
     follower.kv().delete(KEY);
     await()
         .atMost(BOUND)
-        .until(
-            () -> { // again, because an election starts a new timer
-              RatisFaults.endTimer(follower.groups().first().server());
-              return !follower.live().isYes();
-            });
+        .until(() -> { // again, because an election starts a new timer
+          RatisFaults.endTimer(follower.groups().first().server());
+          return !follower.live().isYes();
+        });
     assertStops(follower, "FollowerState");
   }
 
@@ -239,7 +229,7 @@ final class StuckNodeTest {
       await().atMost(BOUND).until(() -> !hanging.ready().isYes());
       assertThat(hanging.groups().first().isExcused()).isCompletedWithValue(true);
       routeOf(losing).next(Integer.MAX_VALUE, FaultyRoute.Fault.UNDER_WAY);
-      var unused = losing.kv().deleteAsync(KEY);
+      var _ = losing.kv().deleteAsync(KEY);
       await()
           .atMost(BOUND)
           .until(() -> losing.ready().reason().startsWith("the replica does not get writes"));

@@ -32,7 +32,7 @@ final class ThreeGroups implements AutoCloseable {
   private ThreeGroups(Path dir, KvNode.Builder builder) {
     node = builder.dataDir(dir).requestTimeout(BOUND).start();
     for (String group : NAMES) {
-      var unused = node.groups().add(group, node.id() + "=" + address()).awaitLeader(BOUND);
+      var _ = node.groups().add(group, node.id() + "=" + address()).awaitLeader(BOUND);
     }
     node.groups().route(Routes.all("a").from(bytes("b"), "b").from(bytes("c"), "c"));
     kv = node.groups().sharded();
@@ -49,12 +49,11 @@ final class ThreeGroups implements AutoCloseable {
     return new ThreeGroups(
         dir,
         new NodeBuilder()
-            .route(
-                real -> {
-                  FaultyRoute route = new FaultyRoute();
-                  routes.add(route);
-                  return route.apply(real);
-                }));
+            .route(real -> {
+              FaultyRoute route = new FaultyRoute();
+              routes.add(route);
+              return route.apply(real);
+            }));
   }
 
   static byte[] bytes(String text) {
@@ -79,7 +78,7 @@ final class ThreeGroups implements AutoCloseable {
 
   /** Has the log of a group carry out a request, without a session. */
   void carryOut(String group, Request request) {
-    var unused = replica(group).urgently(request, Scheduler.SYSTEM.deadline(BOUND)).join();
+    var _ = replica(group).urgently(request, Scheduler.SYSTEM.deadline(BOUND)).join();
   }
 
   /** Leaves a log as clocks would that were ahead, and have been set back. */

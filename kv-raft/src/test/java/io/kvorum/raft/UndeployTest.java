@@ -99,8 +99,8 @@ final class UndeployTest {
 
     public static void main(String[] arguments) throws Exception {
       WeakReference<ClassLoader> application = deployAndUndeploy(arguments[0]);
-      // JDK 17 caches the last record class that it has linked, until the next one comes.
-      var unused = deployAndUndeploy(arguments[0]);
+      // The JDK caches the last record class that it has linked, until the next one comes.
+      var _ = deployAndUndeploy(arguments[0]);
       while (!application.refersTo(null)) {
         System.gc();
         Thread.sleep(1_000);

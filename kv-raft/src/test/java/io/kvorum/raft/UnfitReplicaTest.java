@@ -96,10 +96,9 @@ final class UnfitReplicaTest {
         .untilAsserted(() -> n(2).kv().put(KEY, KEY));
     await().until(() -> n(1).ready().reason().startsWith("writes are refused"));
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> n(2).transferLeadership("n1", Duration.ofSeconds(1)))
-                    .hasMessageContaining("n1 is unfit to lead"));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> n(2).transferLeadership("n1", Duration.ofSeconds(1)))
+                .hasMessageContaining("n1 is unfit to lead"));
 
     freeOfOthers.set(1); // as volumes of one size do
     await().until(() -> nodes.stream().allMatch(node -> node.isDiskLow() && node.ready().isYes()));
@@ -142,7 +141,8 @@ final class UnfitReplicaTest {
     lead();
     Path table =
         Collections.max(
-            StoreFiles.of(store).tables(), Comparator.comparing(file -> file.toFile().length()));
+            StoreFiles.of(store).tables(),
+            Comparator.comparingLong(file -> file.toFile().length()));
     byte[] content = Files.readAllBytes(table);
     content[content.length / 2] ^= 1;
     Files.write(table, content, StandardOpenOption.WRITE);
@@ -152,11 +152,10 @@ final class UnfitReplicaTest {
     AtomicInteger written = new AtomicInteger();
     await()
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              n(2).kv().put(("k" + written.incrementAndGet()).getBytes(UTF_8), KEY);
-              return !Files.exists(table) && n(1).ready().isYes() && n(3).ready().isYes();
-            });
+        .until(() -> {
+          n(2).kv().put(("k" + written.incrementAndGet()).getBytes(UTF_8), KEY);
+          return !Files.exists(table) && n(1).ready().isYes() && n(3).ready().isYes();
+        });
 
     n(1).close();
     nodes.set(0, start(1, "n1"));

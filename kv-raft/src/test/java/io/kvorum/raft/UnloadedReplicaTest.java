@@ -22,7 +22,7 @@ final class UnloadedReplicaTest {
     try (KvNode node = KvNode.open(dir)) {
       String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
       Replicas replicas = node.groups().services().replicas();
-      var unused = node.groups().add("a", members).kv().withTimeout(PATIENCE).put(KEY, KEY);
+      var _ = node.groups().add("a", members).kv().withTimeout(PATIENCE).put(KEY, KEY);
       HostedReplica first = replicas.get("a");
       assertThat(replicas.unload(first)).isTrue();
 

@@ -37,7 +37,7 @@ class WaitingCallbacksTest {
   void start() {
     node = KvNode.open(dir);
     kv = node.kv();
-    var unused = kv.put(KEY, KEY);
+    var _ = kv.put(KEY, KEY);
   }
 
   @AfterEach
@@ -66,15 +66,11 @@ class WaitingCallbacksTest {
   void callbacksMayWaitForOtherCallbacks() {
     List<CompletableFuture<String>> all =
         IntStream.range(0, 100)
-            .mapToObj(
-                i ->
-                    kv.getAsync(KEY)
-                        .thenApply(
-                            read -> kv.getAsync(KEY).thenApply(v -> new String(v, UTF_8)).join())
-                        .thenApply(
-                            text ->
-                                kv.transactAsync(tx -> text + tx.scan(KeyRange.all(), 9).size())
-                                    .join()))
+            .mapToObj(i ->
+                kv.getAsync(KEY)
+                    .thenApply(read -> kv.getAsync(KEY).thenApply(v -> new String(v, UTF_8)).join())
+                    .thenApply(text ->
+                        kv.transactAsync(tx -> text + tx.scan(KeyRange.all(), 9).size()).join()))
             .toList();
     assertThat(all).allSatisfy(one -> assertThat(one.get(50, TimeUnit.SECONDS)).isEqualTo("k1"));
   }
@@ -86,18 +82,17 @@ class WaitingCallbacksTest {
     Thread test = Thread.currentThread();
     try {
       for (int i = 0; i < 50; i++) {
-        var unused =
+        var _ =
             kv.getAsync(KEY)
-                .thenRun(
-                    () -> {
-                      if (Thread.currentThread() != test) { // else it was answered before
-                        hold(stuck, end);
-                      }
-                    });
+                .thenRun(() -> {
+                  if (Thread.currentThread() != test) { // else it was answered before
+                    hold(stuck, end);
+                  }
+                });
         kv.watch(KeyRange.all(), 0).subscribe(new Holding(stuck, end));
       }
       CountDownLatch told = new CountDownLatch(1);
-      var unused = kv.putAsync(KEY, KEY).thenRun(told::countDown);
+      var _ = kv.putAsync(KEY, KEY).thenRun(told::countDown);
       assertThat(told.await(50, TimeUnit.SECONDS)).isTrue();
       CountDownLatch event = new CountDownLatch(1);
       kv.watch(KeyRange.all(), 0)

@@ -68,25 +68,24 @@ class WritesBesideTransactionTest {
             Map.entry("deletePrefixAsync", store -> store.deletePrefixAsync(BESIDE)),
             Map.entry("writeAsync", store -> store.writeAsync(List.of(Mutation.delete(BESIDE)))),
             Map.entry("transactAsync", store -> store.transactAsync(Transaction::readTimestamp)));
-    writes.forEach(
-        (name, write) -> {
-          for (ReplicatedKv same : List.of(kv, kv.withTimeout(Duration.ofSeconds(5)))) {
-            AtomicInteger runs = new AtomicInteger();
-            Function<Transaction, Integer> body =
-                tx -> {
-                  Object unused = write.apply(same);
-                  tx.put(KEY, KEY);
-                  return runs.incrementAndGet();
-                };
-            assertThatThrownBy(() -> kv.transact(body), name)
-                .isInstanceOf(IllegalStateException.class)
-                .hasMessageStartingWith("a write without in(tx) is not allowed inside the body")
-                .hasMessageContaining("map.in(tx).put");
-            assertThatThrownBy(kv.transactAsync(body)::join)
-                .hasRootCauseInstanceOf(IllegalStateException.class);
-            assertThat(runs).hasValue(0);
-          }
-        });
+    writes.forEach((name, write) -> {
+      for (ReplicatedKv same : List.of(kv, kv.withTimeout(Duration.ofSeconds(5)))) {
+        AtomicInteger runs = new AtomicInteger();
+        Function<Transaction, Integer> body =
+            tx -> {
+              var _ = write.apply(same);
+              tx.put(KEY, KEY);
+              return runs.incrementAndGet();
+            };
+        assertThatThrownBy(() -> kv.transact(body), name)
+            .isInstanceOf(IllegalStateException.class)
+            .hasMessageStartingWith("a write without in(tx) is not allowed inside the body")
+            .hasMessageContaining("map.in(tx).put");
+        assertThatThrownBy(kv.transactAsync(body)::join)
+            .hasRootCauseInstanceOf(IllegalStateException.class);
+        assertThat(runs).hasValue(0);
+      }
+    });
     assertThat(kv.scan(KeyRange.all(), 9)).isEmpty();
   }
 
@@ -95,58 +94,51 @@ class WritesBesideTransactionTest {
   void anotherNodeMayBeWrittenAndThisOneMayBeRead() {
     ReplicatedKv kv = node.kv();
     byte[] read =
-        kv.transact(
-            tx -> {
-              var unused = stranger.kv().put(BESIDE, KEY);
-              assertThatThrownBy(() -> stranger.kv().transact(theirs -> kv.put(BESIDE, KEY)))
-                  .isInstanceOf(IllegalStateException.class);
-              assertThat(kv.getAsync(BESIDE).join()).isNull();
-              tx.onCommit(commit -> kv.put(bytes("after"), KEY));
-              tx.put(KEY, KEY);
-              return kv.get(KEY, ReadOptions.at(tx.readTimestamp()));
-            });
+        kv.transact(tx -> {
+          var _ = stranger.kv().put(BESIDE, KEY);
+          assertThatThrownBy(() -> stranger.kv().transact(theirs -> kv.put(BESIDE, KEY)))
+              .isInstanceOf(IllegalStateException.class);
+          assertThat(kv.getAsync(BESIDE).join()).isNull();
+          tx.onCommit(commit -> kv.put(bytes("after"), KEY));
+          tx.put(KEY, KEY);
+          return kv.get(KEY, ReadOptions.at(tx.readTimestamp()));
+        });
     assertThat(read).isNull();
     assertThat(stranger.kv().get(BESIDE)).isEqualTo(KEY);
     assertThat(kv.get(bytes("after"))).isEqualTo(KEY);
-    var unused = kv.deletePrefix(new byte[0]);
+    var _ = kv.deletePrefix(new byte[0]);
   }
 
   /** Even if nobody hears of what the other threads were told. */
   @Test
   void nothingOfATransactionThatOtherThreadsHaveCalledIsCommitted() {
     List<Function<Transaction, Integer>> bodies = new ArrayList<>();
-    bodies.add(
-        tx -> {
-          tx.put(KEY, KEY);
-          var unused =
-              CompletableFuture.runAsync(() -> tx.put(BESIDE, KEY)).handle((v, e) -> 1).join();
-          return 1;
-        });
-    bodies.add(
-        tx -> {
-          tx.put(KEY, KEY);
-          var unused =
-              CompletableFuture.supplyAsync(() -> tx.get(BESIDE)).handle((v, e) -> v).join();
-          return 1;
-        });
-    bodies.add(
-        tx -> {
-          // Else the body's thread could do all of it before another one gets a processor.
-          Thread own = Thread.currentThread();
-          AtomicBoolean isShared = new AtomicBoolean();
-          IntStream.range(0, 10_000)
-              .parallel()
-              .forEach(
-                  i -> {
-                    if (Thread.currentThread() != own) {
-                      isShared.set(true);
-                    } else if (!isShared.get()) {
-                      Awaitility.await().untilTrue(isShared);
-                    }
-                    tx.put(bytes("k" + i), KEY);
-                  });
-          return 1;
-        });
+    bodies.add(tx -> {
+      tx.put(KEY, KEY);
+      var _ = CompletableFuture.runAsync(() -> tx.put(BESIDE, KEY)).handle((v, e) -> 1).join();
+      return 1;
+    });
+    bodies.add(tx -> {
+      tx.put(KEY, KEY);
+      var _ = CompletableFuture.supplyAsync(() -> tx.get(BESIDE)).handle((v, e) -> v).join();
+      return 1;
+    });
+    bodies.add(tx -> {
+      // Else the body's thread could do all of it before another one gets a processor.
+      Thread own = Thread.currentThread();
+      AtomicBoolean isShared = new AtomicBoolean();
+      IntStream.range(0, 10_000)
+          .parallel()
+          .forEach(i -> {
+            if (Thread.currentThread() != own) {
+              isShared.set(true);
+            } else if (!isShared.get()) {
+              Awaitility.await().untilTrue(isShared);
+            }
+            tx.put(bytes("k" + i), KEY);
+          });
+      return 1;
+    });
     for (Function<Transaction, Integer> body : bodies) {
       assertThatThrownBy(() -> node.kv().transact(body))
           .isInstanceOf(IllegalStateException.class)
@@ -161,11 +153,10 @@ class WritesBesideTransactionTest {
   void aTransactionThatWasKeptIsOfNoUse() {
     List<Transaction> kept = new ArrayList<>();
     node.kv()
-        .transact(
-            tx -> {
-              kept.add(tx);
-              return 1;
-            });
+        .transact(tx -> {
+          kept.add(tx);
+          return 1;
+        });
     assertThatThrownBy(() -> kept.get(0).put(KEY, KEY))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("body has returned");

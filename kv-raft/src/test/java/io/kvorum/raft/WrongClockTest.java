@@ -63,7 +63,7 @@ class WrongClockTest {
               .start());
     }
     KvNode wrong = nodes.get(0);
-    Commit unused = wrong.kv().put(KEY, KEY);
+    var _ = wrong.kv().put(KEY, KEY);
     wrong.transferLeadership("n1", PATIENCE);
     isNow(wrong.kv().put(KEY, KEY));
     off.set(-HOUR);
@@ -97,7 +97,7 @@ class WrongClockTest {
     long now = again.kv().put(KEY, KEY).timestamp();
     assertThat(now).isGreaterThan(ahead);
     long soon = now + (2_000L << 16);
-    Commit unused = again.kv().write(List.of(Mutation.put(KEY, KEY, soon)));
+    var _ = again.kv().write(List.of(Mutation.put(KEY, KEY, soon)));
     Awaitility.await().atMost(PATIENCE).until(() -> again.kv().get(KEY) == null);
   }
 

@@ -213,15 +213,14 @@ public final class Job<J> {
               + " can be completed or postponed only once, and only before its handler returns");
     }
     try {
-      queue.kv.transact(
-          tx -> {
-            checkOpen(tx);
-            if (attempt.isAbandoned() || !endClaim.test(tx)) {
-              throw new LockLostException("job " + id(), queue.claimKey(claimed.claim()));
-            }
-            body.accept(tx);
-            return null;
-          });
+      queue.kv.transact(tx -> {
+        checkOpen(tx);
+        if (attempt.isAbandoned() || !endClaim.test(tx)) {
+          throw new LockLostException("job " + id(), queue.claimKey(claimed.claim()));
+        }
+        body.accept(tx);
+        return null;
+      });
       isSettled = true;
     } catch (Throwable e) {
       failedSettlement = e;

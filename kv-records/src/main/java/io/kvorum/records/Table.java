@@ -200,7 +200,7 @@ public final class Table<K, R extends Record> {
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
   public Table<K, R> in(Transaction transaction) {
-    TransactionMap<K, R> unused = rows().in(transaction);
+    var _ = rows().in(transaction);
     if (opening.isRecent()) {
       opened().store.schema.requireCurrent(transaction);
     }
@@ -214,7 +214,7 @@ public final class Table<K, R extends Record> {
    * @since 0.11
    */
   public Table<K, R> with(ReadOptions options) {
-    KvMap<K, R> unused = rows().with(options);
+    var _ = rows().with(options);
     return new Table<>(opening, twins, null, options);
   }
 
@@ -581,26 +581,25 @@ public final class Table<K, R extends Record> {
           new RowStore.Encoded(
               opened().keys.ofRow(opened().codec, row), kept.add(opened().codec, row)));
     }
-    transact(
-        tx -> {
-          int window = PREFETCHED_ROWS;
-          int fetched = 0;
-          for (int i = 0; i < encoded.size(); i++) {
-            if (i == fetched) {
-              int end = Math.min(i + window, encoded.size());
-              fetched += opened().store.prefetch.writes(tx, encoded.subList(i, end));
-              window = Math.min(PREFETCHED_ROWS, 4 * (fetched - i)); // few, if the rows are large
-            }
-            RowStore.Encoded row = encoded.get(i);
-            RowWrite stored = opened().store.read(tx, row.primaryKey());
-            if (stored.exists() && !mayReplace) {
-              throw new DuplicateKeyException(
-                  opened().store.name, opened().keys.show(row.primaryKey()));
-            }
-            stored.write(opened().codec, row.tree().get(), expiry);
-          }
-          return null;
-        });
+    transact(tx -> {
+      int window = PREFETCHED_ROWS;
+      int fetched = 0;
+      for (int i = 0; i < encoded.size(); i++) {
+        if (i == fetched) {
+          int end = Math.min(i + window, encoded.size());
+          fetched += opened().store.prefetch.writes(tx, encoded.subList(i, end));
+          window = Math.min(PREFETCHED_ROWS, 4 * (fetched - i)); // few, if the rows are large
+        }
+        RowStore.Encoded row = encoded.get(i);
+        RowWrite stored = opened().store.read(tx, row.primaryKey());
+        if (stored.exists() && !mayReplace) {
+          throw new DuplicateKeyException(
+              opened().store.name, opened().keys.show(row.primaryKey()));
+        }
+        stored.write(opened().codec, row.tree().get(), expiry);
+      }
+      return null;
+    });
   }
 
   private TransactionMap<K, R> reading(Transaction tx, Collection<? extends K> wanted) {
@@ -909,7 +908,7 @@ public final class Table<K, R extends Record> {
         ofOld.putIfAbsent(
             name,
             () -> {
-              Opened<K, R> unused = opening.get();
+              var _ = opening.get();
               return Objects.requireNonNull(ofOld.get(name)).get();
             });
       }
@@ -941,9 +940,8 @@ public final class Table<K, R extends Record> {
 
     private Map<String, DeclaredIndex> declareIndexes(Binding.OfRecord row) {
       Map<String, DeclaredIndex> declared = new LinkedHashMap<>();
-      indexes.forEach(
-          (index, given) ->
-              declared.put(index, DeclaredIndex.of(index, given.isUnique, given.fields, row)));
+      indexes.forEach((index, given) ->
+          declared.put(index, DeclaredIndex.of(index, given.isUnique, given.fields, row)));
       return declared;
     }
 

@@ -11,7 +11,6 @@ import io.kvorum.api.KvPage;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.TransactionMap;
 import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
@@ -177,7 +176,7 @@ public final class WorkQueue<J extends Record> {
    * @throws InvalidArgumentException if the transaction belongs to another store
    */
   public WorkQueue<J> in(Transaction transaction) {
-    TransactionMap<String, byte[]> unused = store.payloads.in(transaction);
+    var _ = store.payloads.in(transaction);
     return new WorkQueue<>(this, headers, transaction);
   }
 

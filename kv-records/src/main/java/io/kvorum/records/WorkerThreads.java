@@ -133,7 +133,7 @@ final class WorkerThreads {
     if (!locked(() -> threads.contains(Thread.currentThread()))) {
       try {
         while (dispatcher.isAlive() && locked(this::keepsClosing)) {
-          boolean unused = Blocking.join(dispatcher, TICK_NANOS);
+          var _ = Blocking.join(dispatcher, TICK_NANOS);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -291,11 +291,10 @@ final class WorkerThreads {
       throw e;
     }
     boolean isContinuous =
-        locked(
-            () -> {
-              answer.claimed().forEach(job -> jobArrived.signal());
-              return plan.committed(round, answer, System.nanoTime());
-            });
+        locked(() -> {
+          answer.claimed().forEach(job -> jobArrived.signal());
+          return plan.committed(round, answer, System.nanoTime());
+        });
     if (!isContinuous) {
       backlog.close(); // the view may lack jobs that have come back, so the refresh loads it again
     }
@@ -346,13 +345,12 @@ final class WorkerThreads {
           "queue " + queue.name + ": the workers cannot use the store, and will try again",
           why);
     }
-    locked(
-        () -> {
-          long end = System.nanoTime() + plan.backOff();
-          while (end - System.nanoTime() > 0 && !plan.hasStopped()) {
-            await(end - System.nanoTime());
-          }
-        });
+    locked(() -> {
+      long end = System.nanoTime() + plan.backOff();
+      while (end - System.nanoTime() > 0 && !plan.hasStopped()) {
+        await(end - System.nanoTime());
+      }
+    });
   }
 
   @SuppressWarnings("WaitNotInLoop") // the callers loop

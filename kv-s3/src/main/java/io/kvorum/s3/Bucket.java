@@ -233,13 +233,12 @@ final class Bucket implements AutoCloseable {
   private ListObjectsV2Response page(ListObjectsV2Request.Builder listing) {
     ListObjectsV2Request request = listing.build();
     return read("listed", request.prefix(), () -> whole(client.listObjectsV2(request)))
-        .orElseThrow(
-            () ->
-                failed(
-                    "listed",
-                    request.prefix(),
-                    "the server answered the listing with Not Found (" + server() + ")",
-                    null));
+        .orElseThrow(() ->
+            failed(
+                "listed",
+                request.prefix(),
+                "the server answered the listing with Not Found (" + server() + ")",
+                null));
   }
 
   /* The SDK takes an answer that was cut after its headers for an empty list. */
@@ -324,14 +323,13 @@ final class Bucket implements AutoCloseable {
             "written",
             key,
             () ->
-                client.createMultipartUpload(
-                    begin ->
-                        begin
-                            .bucket(name)
-                            .key(key)
-                            .metadata(Map.of(SHA256, sha256))
-                            .serverSideEncryption(encryption)
-                            .ssekmsKeyId(kmsKey)))
+                client.createMultipartUpload(begin ->
+                    begin
+                        .bucket(name)
+                        .key(key)
+                        .metadata(Map.of(SHA256, sha256))
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKey)))
         .map(begun -> begun.uploadId());
   }
 
@@ -362,20 +360,19 @@ final class Bucket implements AutoCloseable {
             "written",
             key,
             () ->
-                client.completeMultipartUpload(
-                    join ->
-                        join.bucket(name)
-                            .key(key)
-                            .uploadId(upload)
-                            .multipartUpload(all -> all.parts(parts))
-                            .ifMatch(form(etag, dropsQuotes))
-                            .ifNoneMatch(etag == null ? "*" : null)
-                            .overrideConfiguration(timeFor(bytes))))
+                client.completeMultipartUpload(join ->
+                    join.bucket(name)
+                        .key(key)
+                        .uploadId(upload)
+                        .multipartUpload(all -> all.parts(parts))
+                        .ifMatch(form(etag, dropsQuotes))
+                        .ifNoneMatch(etag == null ? "*" : null)
+                        .overrideConfiguration(timeFor(bytes))))
         .map(joined -> joined.eTag());
   }
 
   void dropParts(String key, String upload) {
-    Optional<?> unused =
+    Optional<?> _ =
         request(
             "deleted",
             key,
@@ -388,24 +385,23 @@ final class Bucket implements AutoCloseable {
             "written",
             to,
             () ->
-                client.copyObject(
-                    copy ->
-                        copy.sourceBucket(name)
-                            .sourceKey(from)
-                            .copySourceIfMatch(source.etag())
-                            .destinationBucket(name)
-                            .destinationKey(to)
-                            .ifNoneMatch("*")
-                            .serverSideEncryption(encryption)
-                            .ssekmsKeyId(kmsKey)
-                            .overrideConfiguration(timeFor(source.bytes()))))
+                client.copyObject(copy ->
+                    copy.sourceBucket(name)
+                        .sourceKey(from)
+                        .copySourceIfMatch(source.etag())
+                        .destinationBucket(name)
+                        .destinationKey(to)
+                        .ifNoneMatch("*")
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKey)
+                        .overrideConfiguration(timeFor(source.bytes()))))
         .map(copied -> copied.copyObjectResult()) // the status comes before the copy is done
         .map(result -> result.eTag())
         .isPresent();
   }
 
   void delete(String key) {
-    Optional<?> unused =
+    Optional<?> _ =
         request("deleted", key, () -> client.deleteObject(delete -> delete.bucket(name).key(key)));
   }
 
@@ -417,13 +413,12 @@ final class Bucket implements AutoCloseable {
             "deleted",
             keys.get(0),
             () ->
-                client.deleteObjects(
-                    delete ->
-                        delete
-                            .bucket(name)
-                            .delete(all -> all.objects(objects))
-                            .overrideConfiguration(
-                                time -> time.apiCallAttemptTimeout(TIMEOUT.multipliedBy(6)))))
+                client.deleteObjects(delete ->
+                    delete
+                        .bucket(name)
+                        .delete(all -> all.objects(objects))
+                        .overrideConfiguration(
+                            time -> time.apiCallAttemptTimeout(TIMEOUT.multipliedBy(6)))))
         .filter(result -> result.deleted().size() == keys.size()) // a cut answer lists no errors
         .isPresent();
   }
@@ -514,13 +509,12 @@ final class Bucket implements AutoCloseable {
     S3ServiceClientConfiguration settings = client.serviceClientConfiguration();
     return settings
             .endpointOverride()
-            .map(
-                url ->
-                    "endpoint "
-                        + url.getScheme()
-                        + "://"
-                        + url.getHost()
-                        + (url.getPort() < 0 ? "" : ":" + url.getPort()))
+            .map(url ->
+                "endpoint "
+                    + url.getScheme()
+                    + "://"
+                    + url.getHost()
+                    + (url.getPort() < 0 ? "" : ":" + url.getPort()))
             .orElse("Amazon's endpoint")
         + ", region "
         + settings.region();

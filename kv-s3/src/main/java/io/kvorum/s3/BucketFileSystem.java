@@ -163,17 +163,16 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
     try {
       return bucket
           .outages()
-          .waitOut(
-              () -> {
-                if (!leases.contains(lease)) {
-                  lease.take();
-                }
-                if (!hasConditions) {
-                  lease.checkConditions();
-                  hasConditions = true;
-                }
-                return lease;
-              });
+          .waitOut(() -> {
+            if (!leases.contains(lease)) {
+              lease.take();
+            }
+            if (!hasConditions) {
+              lease.checkConditions();
+              hasConditions = true;
+            }
+            return lease;
+          });
     } catch (IOException | RuntimeException e) {
       lease.close();
       throw e;

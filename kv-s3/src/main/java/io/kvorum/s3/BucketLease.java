@@ -251,7 +251,7 @@ final class BucketLease implements BackupStorage.Lock {
 
   private boolean tryRelease() {
     try {
-      boolean unused = write(() -> FREE.getBytes(US_ASCII));
+      boolean _ = write(() -> FREE.getBytes(US_ASCII));
       return true;
     } catch (IOException | UnavailableException e) {
       LOG.debug("could not release the lock of {}; it will expire", directory, e);

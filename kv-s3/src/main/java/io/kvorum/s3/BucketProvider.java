@@ -88,7 +88,7 @@ final class BucketProvider extends FileSystemProvider {
 
   @Override
   public void checkAccess(Path path, AccessMode... modes) throws IOException {
-    BasicFileAttributes unused = readAttributes(path, BasicFileAttributes.class);
+    var _ = readAttributes(path, BasicFileAttributes.class);
   }
 
   @Override

@@ -51,13 +51,12 @@ final class BucketWrites {
   private <T> T fenced(Outages.Step<T, IOException> change) throws IOException {
     return bucket
         .outages()
-        .waitOut(
-            () -> {
-              for (BucketLease lease : leases) {
-                lease.check();
-              }
-              return change.run();
-            });
+        .waitOut(() -> {
+          for (BucketLease lease : leases) {
+            lease.check();
+          }
+          return change.run();
+        });
   }
 
   /* For a request that not every server or policy allows, and that has a plainer substitute. */
@@ -202,12 +201,11 @@ final class BucketWrites {
   }
 
   void delete(String key) throws IOException {
-    boolean unused =
-        fenced(
-            () -> {
-              bucket.delete(key);
-              return true;
-            });
+    boolean _ =
+        fenced(() -> {
+          bucket.delete(key);
+          return true;
+        });
   }
 
   void delete(List<String> keys) throws IOException {

@@ -56,12 +56,11 @@ final class ReadAhead implements BackupStorage.Reader {
   }
 
   private void dropAllBut(List<Path> wanted) {
-    requested.forEach(
-        (file, download) -> {
-          if (!wanted.contains(file)) {
-            var unused = download.thenAccept(found -> found.ifPresent(Bucket.Download::close));
-          }
-        });
+    requested.forEach((file, download) -> {
+      if (!wanted.contains(file)) {
+        var _ = download.thenAccept(found -> found.ifPresent(Bucket.Download::close));
+      }
+    });
     requested.keySet().retainAll(wanted);
   }
 

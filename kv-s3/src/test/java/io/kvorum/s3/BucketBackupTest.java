@@ -126,14 +126,14 @@ class BucketBackupTest {
               .checkBackupsBeforeFounding(folder.path());
       try (KvNode node = seed.dataDir(dir.resolve("lost")).start()) {
         node.kv().withTimeout(PATIENCE).put(KEY, KEY);
-        Backup unused = node.backup(folder.path());
+        var _ = node.backup(folder.path());
       }
       seed.dataDir(dir.resolve("new")).startTimeout(Duration.ofSeconds(15));
       assertThatThrownBy(() -> seed.start().close())
           .isInstanceOf(UnavailableException.class)
           .hasMessageContainingAll(folder.path() + " holds the backups", "kv restore");
 
-      Commit unused = seed.restore(folder.path());
+      var _ = seed.restore(folder.path());
       try (KvNode node = seed.start()) {
         assertThat(node.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(KEY);
       }
@@ -220,9 +220,8 @@ class BucketBackupTest {
 
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).hasSize(1);
       assertThat(server().keys("moments/checkpoint-"))
-          .allMatch(
-              key ->
-                  second.path().toString().endsWith(key.replaceAll("(checkpoint-[^/]*).*", "$1")));
+          .allMatch(key ->
+              second.path().toString().endsWith(key.replaceAll("(checkpoint-[^/]*).*", "$1")));
       assertRestores(folder, second.last(), last);
 
       Path onDisk = dir.resolve("copy");
@@ -258,7 +257,7 @@ class BucketBackupTest {
     try (S3Folder bucket = requests.open(server().folder("long"));
         KvNode node = open(dir.resolve("node"))) {
       for (int i = 0; i < 100; i++) {
-        Commit unused = node.kv().put(bytes("filler" + i), Nodes.random(100_000, i));
+        var _ = node.kv().put(bytes("filler" + i), Nodes.random(100_000, i));
       }
       Backup first = node.backup(bucket.path());
       Commit last = node.kv().put(KEY, KEY);
@@ -292,7 +291,7 @@ class BucketBackupTest {
     try (S3Folder bucket = requests.open(server().folder("broken"));
         S3Folder other = server().folder("broken").open();
         KvNode node = open(dir)) {
-      Commit unused = node.kv().put(KEY, bytes("one"));
+      var _ = node.kv().put(KEY, bytes("one"));
       Requests.Delay manifest = requests.delayNextWrite(key -> key.endsWith("/MANIFEST"));
       var failed = CompletableFuture.runAsync(() -> node.backup(bucket.path()));
       CompletableFuture.anyOf(manifest.begun(), failed).join();
@@ -410,7 +409,7 @@ class BucketBackupTest {
     try (S3Folder bucket = requests.open(server().folder("slow"))) {
       BackupStorage storage = BackupStorage.of(bucket.path());
       Requests.Delay delay = requests.delayNextWrite(key -> key.endsWith("/LOCK"));
-      var unused = delay.begun().thenRun(() -> delay.endIn(BucketLease.TERM.dividedBy(2)));
+      var _ = delay.begun().thenRun(() -> delay.endIn(BucketLease.TERM.dividedBy(2)));
 
       storage.lock(bucket.path()).close();
 
@@ -456,7 +455,7 @@ class BucketBackupTest {
       Objects.requireNonNull(requests.remove(keepers.get(0))).isCut = true;
       cluster.stop(keepers.get(0));
       backups.remove(keepers.get(0));
-      Commit unused = cluster.awaitKv().put(KEY, bytes("without a keeper"));
+      var _ = cluster.awaitKv().put(KEY, bytes("without a keeper"));
       server().put("cluster/log/LOCK", bytes("free\n")); // as the end of their terms would
       server().put("cluster/keeper/LOCK", bytes("free\n"));
       Commit last = cluster.awaitKv().put(KEY, bytes("two"));
@@ -471,10 +470,8 @@ class BucketBackupTest {
 
       requests.forEach(
           (id, own) -> own.isCut = !Objects.requireNonNull(backups.get(id)).isKeeper());
-      until(
-          () ->
-              backups.values().stream()
-                  .anyMatch(one -> !one.isKeeper() && one.problem().isPresent()));
+      until(() ->
+          backups.values().stream().anyMatch(one -> !one.isKeeper() && one.problem().isPresent()));
     } finally {
       folders.forEach(S3Folder::close);
     }
@@ -523,7 +520,7 @@ class BucketBackupTest {
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isNotEmpty();
       assertThat(server().keys("spread/checkpoint-")).isEmpty();
 
-      Commit unused = restore(folder, MvccStore.LATEST, dir.resolve("after"));
+      var _ = restore(folder, MvccStore.LATEST, dir.resolve("after"));
       try (KvNode node = open(dir.resolve("after"))) {
         assertThat(node.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(bytes("moved"));
         String noted = Files.readString(folder.resolve("NEWEST"));
@@ -562,7 +559,7 @@ class BucketBackupTest {
       ContinuousBackup waiting = Archivers.ofFirstGroup(node, hanging.path(), DAY);
       try (Socket unanswered = silent.accept()) {
         Duration before = node.backupAge().orElseThrow();
-        Commit unused = node.kv().put(KEY, bytes("goes on"));
+        var _ = node.kv().put(KEY, bytes("goes on"));
         assertThat(node.kv().get(KEY)).isEqualTo(bytes("goes on"));
         until(() -> node.backupAge().orElseThrow().compareTo(before) > 0);
         silent.close();

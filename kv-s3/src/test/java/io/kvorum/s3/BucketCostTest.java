@@ -242,12 +242,11 @@ class BucketCostTest {
     try (KvNode node = open(dir.resolve("node"))) {
       put(node, "sound");
       node.backup(folder);
-      server.items.replaceAll(
-          (key, old) ->
-              key.endsWith(".sst")
-                  ? new MemoryServer.Item(
-                      new byte[old.content().length], old.etag(), old.written(), old.sha256())
-                  : old);
+      server.items.replaceAll((key, old) ->
+          key.endsWith(".sst")
+              ? new MemoryServer.Item(
+                  new byte[old.content().length], old.etag(), old.written(), old.sha256())
+              : old);
       node.backup(folder);
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("sound");
     }
@@ -290,12 +289,11 @@ class BucketCostTest {
           node.keepClusterBackups(folder, Duration.ofMinutes(1), 1, Duration.ZERO)) {
         until(() -> keeper.problem().isPresent());
         put(node, "meanwhile");
-        until(
-            () -> {
-              assertThat(keeper.problem()).isPresent();
-              return server.calls.stream().filter(isLarge).count() >= 2
-                  && !BackupFolder.list(folder).contains(oldest);
-            });
+        until(() -> {
+          assertThat(keeper.problem()).isPresent();
+          return server.calls.stream().filter(isLarge).count() >= 2
+              && !BackupFolder.list(folder).contains(oldest);
+        });
         assertThat(keeper.problem().orElseThrow()).hasMessageContaining("413");
         server.rule = call -> Fault.NONE;
         until(() -> keeper.problem().isEmpty());

@@ -136,11 +136,10 @@ class BucketStallsTest {
   }
 
   private static void assertNoLockIsHeld(MemoryServer server) {
-    server.items.forEach(
-        (key, item) -> {
-          if (key.endsWith("LOCK")) {
-            assertThat(new String(item.content(), US_ASCII)).as(key).isEqualTo("free\n");
-          }
-        });
+    server.items.forEach((key, item) -> {
+      if (key.endsWith("LOCK")) {
+        assertThat(new String(item.content(), US_ASCII)).as(key).isEqualTo("free\n");
+      }
+    });
   }
 }

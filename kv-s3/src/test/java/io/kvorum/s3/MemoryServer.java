@@ -186,9 +186,8 @@ final class MemoryServer implements AutoCloseable {
 
   /** Makes all objects two days older: leases end, and a daily backup is due. */
   void age() {
-    items.replaceAll(
-        (key, old) ->
-            new Item(old.content, old.etag, old.written.minus(Duration.ofDays(2)), old.sha256));
+    items.replaceAll((key, old) ->
+        new Item(old.content, old.etag, old.written.minus(Duration.ofDays(2)), old.sha256));
   }
 
   private void serve(HttpExchange exchange) throws IOException {
@@ -199,7 +198,7 @@ final class MemoryServer implements AutoCloseable {
     Fault fault = rule.apply(call);
     Headers out = exchange.getResponseHeaders();
     if (fault == Fault.REPEATED) {
-      Answer unused = answer(call, new Headers());
+      var _ = answer(call, new Headers());
     }
     Answer answer =
         switch (fault) {

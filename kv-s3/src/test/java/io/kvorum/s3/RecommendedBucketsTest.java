@@ -72,9 +72,8 @@ class RecommendedBucketsTest {
   void withVersioning(@TempDir Path dir) throws IOException {
     admin().createBucket(bucket -> bucket.bucket("versioned"));
     admin()
-        .putBucketVersioning(
-            bucket ->
-                bucket.bucket("versioned").versioningConfiguration(all -> all.status("Enabled")));
+        .putBucketVersioning(bucket ->
+            bucket.bucket("versioned").versioningConfiguration(all -> all.status("Enabled")));
     assertWorks(folder("versioned/orders", S3Server.ACCESS_KEY), dir);
     assertThat(admin().listObjectVersions(all -> all.bucket("versioned")).deleteMarkers())
         .isNotEmpty();
@@ -86,12 +85,10 @@ class RecommendedBucketsTest {
     ObjectLockRule oneDay =
         ObjectLockRule.builder().defaultRetention(all -> all.mode("COMPLIANCE").days(1)).build();
     admin()
-        .putObjectLockConfiguration(
-            bucket ->
-                bucket
-                    .bucket("locked")
-                    .objectLockConfiguration(
-                        lock -> lock.objectLockEnabled("Enabled").rule(oneDay)));
+        .putObjectLockConfiguration(bucket ->
+            bucket
+                .bucket("locked")
+                .objectLockConfiguration(lock -> lock.objectLockEnabled("Enabled").rule(oneDay)));
     assertWorks(folder("locked/orders", S3Server.ACCESS_KEY), dir);
     assertThat(
             admin()

@@ -61,7 +61,7 @@ final class Requests implements ExecutionInterceptor {
     }
 
     void endIn(Duration time) {
-      var unused = end.completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = end.completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 

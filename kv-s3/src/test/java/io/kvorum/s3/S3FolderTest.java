@@ -86,16 +86,15 @@ class S3FolderTest {
   @CsvSource({"403, InvalidAccessKeyId", "400, KMS.NotFoundException"})
   void aRefusalThatQuotesTheKeyIsNotRepeated(int status, String code) throws IOException {
     HttpServer server =
-        serve(
-            exchange -> {
-              String quoted = exchange.getRequestHeaders().getFirst("Authorization");
-              byte[] body =
-                  ("<Error><Code>" + code + "</Code><Message>" + quoted + "</Message></Error>")
-                      .getBytes(UTF_8);
-              exchange.sendResponseHeaders(status, body.length);
-              exchange.getResponseBody().write(body);
-              exchange.close();
-            });
+        serve(exchange -> {
+          String quoted = exchange.getRequestHeaders().getFirst("Authorization");
+          byte[] body =
+              ("<Error><Code>" + code + "</Code><Message>" + quoted + "</Message></Error>")
+                  .getBytes(UTF_8);
+          exchange.sendResponseHeaders(status, body.length);
+          exchange.getResponseBody().write(body);
+          exchange.close();
+        });
     try (S3Folder folder = open("s3://backups//a/", server.getAddress().getPort())) {
       Throwable refusal = catchThrowable(() -> Files.readAllBytes(folder.path().resolve("END")));
       assertThat(refusal)
@@ -111,13 +110,12 @@ class S3FolderTest {
   @Test
   void aDownloadThatEndsEarlyIsAnOutageAndNoShortFile() throws IOException {
     HttpServer server =
-        serve(
-            exchange -> {
-              exchange.sendResponseHeaders(200, 100);
-              exchange.getResponseBody().write(new byte[40]);
-              exchange.getResponseBody().flush();
-              throw new IOException("the server drops the connection");
-            });
+        serve(exchange -> {
+          exchange.sendResponseHeaders(200, 100);
+          exchange.getResponseBody().write(new byte[40]);
+          exchange.getResponseBody().flush();
+          throw new IOException("the server drops the connection");
+        });
     S3Folder folder = open("s3://backups", server.getAddress().getPort());
     Path path = folder.path();
     try (folder) {

@@ -5,7 +5,6 @@ import static io.kvorum.spring.KvorumProperties.set;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.s3.S3Folder;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,7 +99,7 @@ final class BackupSettings implements AutoCloseable {
   /** Lets the node take part in the backups, if a folder is set. */
   void start(KvNode node) {
     if (folder != null) {
-      ClusterBackup unused = // it ends with the node
+      var _ = // it ends with the node
           keep == null && olderThan == null
               ? node.keepClusterBackups(folder.path(), every)
               : node.keepClusterBackups(

@@ -96,7 +96,7 @@ final class HandlerBeans implements BeanPostProcessor {
     }
     int done = passOn(0, now, name -> {});
     more.run();
-    int unused = passOn(done, now, later);
+    var _ = passOn(done, now, later);
   }
 
   /* Returns the number of all names that were passed on. */
@@ -122,7 +122,7 @@ final class HandlerBeans implements BeanPostProcessor {
    */
   List<HandlerMethod> handlersOf(String name) {
     if (beans.isSingleton(name)) {
-      Object unused = beans.getBean(name); // its class may have more handlers than its declaration
+      var _ = beans.getBean(name); // its class may have more handlers than its declaration
     }
     Class<?> type = typeOf(name);
     Object target = targets.get(name);

@@ -68,10 +68,9 @@ record HandlerMethod(
     }
     return queues.matches().entrySet().stream()
         .findAny()
-        .map(
-            match ->
-                new HandlerMethod(
-                    bean, invocable, match.getKey(), match.getValue(), annotation.threads()));
+        .map(match ->
+            new HandlerMethod(
+                bean, invocable, match.getKey(), match.getValue(), annotation.threads()));
   }
 
   private static Method invocable(Object bean, Method method) {

@@ -48,12 +48,11 @@ final class HiddenHandlers {
     Set<String> found = new TreeSet<>();
     for (Class<?> type : classesOf(List.copyOf(lazy.values()), packages, context)) {
       if (known.hasHandlerWithoutBean(type)) {
-        lazy.forEach(
-            (name, declared) -> {
-              if (declared.isAssignableFrom(type)) {
-                found.add(name);
-              }
-            });
+        lazy.forEach((name, declared) -> {
+          if (declared.isAssignableFrom(type)) {
+            found.add(name);
+          }
+        });
       }
     }
     return found;

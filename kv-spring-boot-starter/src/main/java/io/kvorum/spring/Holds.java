@@ -9,7 +9,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.lock.Lease;
 import java.util.HashMap;
@@ -52,7 +51,7 @@ final class Holds<C> {
   private final Lease lease;
   private final ThreadPool timer;
   private final ExecutorService calls; // these threads wait for the store
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private final Map<String, Hold> holds = new HashMap<>();
@@ -69,7 +68,7 @@ final class Holds<C> {
 
   /** Creates a hold of the key; returns null if the key already has a hold. */
   @Nullable Hold tryEnter(String key) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       refuseIfClosed();
       if (holds.containsKey(key)) {
         return null;
@@ -121,7 +120,7 @@ final class Holds<C> {
   }
 
   private CompletableFuture<Hold> queue(String key) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       Hold free = tryEnter(key);
       CompletableFuture<Hold> turn = new CompletableFuture<>();
       if (free == null) {
@@ -134,18 +133,18 @@ final class Holds<C> {
   }
 
   private void giveUp(String key, CompletableFuture<Hold> turn) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       Hold current = holds.get(key);
       if (current != null) {
         current.waiters.remove(turn);
       }
     }
-    var unused = turn.thenAccept(Hold::leave); // the hold was handed over at the same time
+    var _ = turn.thenAccept(Hold::leave); // the hold was handed over at the same time
   }
 
   /** The claim of the key's hold; null unless that hold is granted. */
   @Nullable C claim(String key) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       Hold hold = holds.get(key);
       return hold == null ? null : hold.claim;
     }
@@ -153,26 +152,26 @@ final class Holds<C> {
 
   /** The claims of all granted holds. */
   List<C> claims() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return holds.values().stream().map(hold -> hold.claim).filter(Objects::nonNull).toList();
     }
   }
 
   /** The threads that have a hold or wait for one. */
   int size() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return holds.values().stream().mapToInt(hold -> 1 + hold.waiters.size()).sum();
     }
   }
 
   boolean isClosed() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return isClosed;
     }
   }
 
   void refuseIfClosed() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (isClosed) {
         throw closed();
       }
@@ -185,7 +184,7 @@ final class Holds<C> {
 
   /** Ends the waits. Granted holds keep the lease until the last of them ends. */
   void close() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       isClosed = true;
       for (Hold hold : holds.values()) {
         hold.waiters.forEach(turn -> turn.completeExceptionally(closed()));
@@ -235,7 +234,7 @@ final class Holds<C> {
       return null;
     } finally {
       if (repeats) {
-        var unused =
+        var _ =
             later(
                 TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS), () -> attempt(write, isNeeded, then));
       } else {
@@ -272,7 +271,7 @@ final class Holds<C> {
      * @throws IllegalStateException if the table was closed meanwhile; release the claim then
      */
     void grant(C granted) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         refuseIfClosed();
         claim = granted;
       }
@@ -280,7 +279,7 @@ final class Holds<C> {
 
     /** Runs a task after a delay, unless the hold ends or gets another alarm first. */
     void alarm(long nanos, Runnable task) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         cancelAlarm();
         alarm = isCurrent() ? later(nanos, task) : null;
       }
@@ -293,7 +292,7 @@ final class Holds<C> {
     }
 
     boolean isCurrent() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         return holds.get(key) == this;
       }
     }
@@ -308,7 +307,7 @@ final class Holds<C> {
      * has waited for the store already. Once the table is closed, the claim ends with the lease.
      */
     void takeBack(Runnable undo) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         cancelAlarm();
       }
       String what = "Undoing the acquisition of the lock \"" + key + "\"";
@@ -317,7 +316,7 @@ final class Holds<C> {
 
     /** Ends a hold that has nothing in the store. Ending it again does nothing. */
     void leave() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (!isCurrent()) {
           return;
         }

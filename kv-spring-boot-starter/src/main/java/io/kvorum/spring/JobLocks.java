@@ -124,25 +124,23 @@ final class JobLocks {
 
   /** Undoes an acquisition whose outcome is unknown, or makes sure that it never commits. */
   void undo(String name, Run run) {
-    boolean unused =
-        kv.transact(
-            tx -> {
-              if (release(tx, name, run)) {
-                rests.in(tx).remove(name); // the job has not run
-              } else if (isFree(tx, name)) {
-                runs.in(tx).put(name, new Run(LockKeys.NO_OWNER, run.id()), SHORTEST);
-              }
-              return true;
-            });
+    boolean _ =
+        kv.transact(tx -> {
+          if (release(tx, name, run)) {
+            rests.in(tx).remove(name); // the job has not run
+          } else if (isFree(tx, name)) {
+            runs.in(tx).put(name, new Run(LockKeys.NO_OWNER, run.id()), SHORTEST);
+          }
+          return true;
+        });
   }
 
   /** The names of the first {@code limit} running jobs. */
   List<String> running(int limit) {
-    return kv.transact(
-        tx ->
-            runs.in(tx).entries(null, null, limit).stream()
-                .filter(job -> processes.in(tx).containsKey(job.getValue().process()))
-                .map(Map.Entry::getKey)
-                .toList());
+    return kv.transact(tx ->
+        runs.in(tx).entries(null, null, limit).stream()
+            .filter(job -> processes.in(tx).containsKey(job.getValue().process()))
+            .map(Map.Entry::getKey)
+            .toList());
   }
 }

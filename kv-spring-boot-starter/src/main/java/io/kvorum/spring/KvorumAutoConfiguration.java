@@ -79,13 +79,12 @@ public class KvorumAutoConfiguration {
     last.set(backups::close);
     backups.describe(builder);
     KvNode node = builder.start();
-    last.set(
-        () -> {
-          try (backups) {
-            zone.close();
-            node.close();
-          }
-        });
+    last.set(() -> {
+      try (backups) {
+        zone.close();
+        node.close();
+      }
+    });
     backups.start(node);
     zone.start(node);
     return node;

@@ -139,6 +139,7 @@ final class KvorumBoot3HealthAutoConfiguration {
     @Nullable Object call(Method method, Object[] arguments) throws ReflectiveOperationException;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static Object proxy(AbstractMethods methods, Class<?>... interfaces) {
     InvocationHandler handler =
         (self, method, arguments) -> {

@@ -98,27 +98,25 @@ final class KvorumEndpoint {
     status.put(
         "nodes",
         cluster.nodes().stream()
-            .map(
-                node ->
-                    sorted(
-                        Map.of(
-                            "id", node.id(),
-                            "up", node.isUp(),
-                            "drained", node.isDrained(),
-                            "canStop", cluster.canStop(node.id()),
-                            "votesIn", node.votesIn())))
+            .map(node ->
+                sorted(
+                    Map.of(
+                        "id", node.id(),
+                        "up", node.isUp(),
+                        "drained", node.isDrained(),
+                        "canStop", cluster.canStop(node.id()),
+                        "votesIn", node.votesIn())))
             .toList());
     status.put(
         "groups",
         cluster.groups().stream()
-            .map(
-                group ->
-                    sorted(
-                        Map.of(
-                            "name", group.name(),
-                            "leader", group.leader().orElse(""),
-                            "voters", group.voters(),
-                            "lacking", group.lacking())))
+            .map(group ->
+                sorted(
+                    Map.of(
+                        "name", group.name(),
+                        "leader", group.leader().orElse(""),
+                        "voters", group.voters(),
+                        "lacking", group.lacking())))
             .toList());
   }
 

@@ -22,6 +22,7 @@ final class KvorumFailureAnalyzer implements FailureAnalyzer {
       Map.of(KvorumAutoConfiguration.NODE, "replica", KvorumAutoConfiguration.CLIENT, "client");
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public @Nullable FailureAnalysis analyze(Throwable failure) {
     String what = null;
     for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {

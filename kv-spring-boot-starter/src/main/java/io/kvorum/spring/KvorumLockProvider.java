@@ -134,12 +134,11 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   }
 
   private void detach(List<Job> running) {
-    boolean unused =
-        kv.transact(
-            tx -> {
-              running.forEach(job -> locks.detach(tx, job.name, job.run, job.longest));
-              return true;
-            });
+    boolean _ =
+        kv.transact(tx -> {
+          running.forEach(job -> locks.detach(tx, job.name, job.run, job.longest));
+          return true;
+        });
   }
 
   /** One run of a job. ShedLock calls it from one thread at a time. */

@@ -6,7 +6,6 @@ import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
@@ -150,7 +149,7 @@ public final class KvorumLockRegistry
   }
 
   private static Owner caller(String name) {
-    return new Owner(name, Thread.currentThread().getId());
+    return new Owner(name, Thread.currentThread().threadId());
   }
 
   private static String name(Object lockKey) {
@@ -192,7 +191,7 @@ public final class KvorumLockRegistry
     private final Thread thread = Thread.currentThread();
     private final Holds<Ownership>.Hold hold;
     private final HeldLock lock;
-    private final Mutex mutex = new Mutex();
+    private final Object mutex = new Object();
 
     // Guarded by mutex.
     private int entries;
@@ -206,7 +205,7 @@ public final class KvorumLockRegistry
     }
 
     void enter(long timeToLive) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         entries++;
         if (timeToLive != UNTIMED) {
           deadline = System.nanoTime() + timeToLive;
@@ -223,7 +222,7 @@ public final class KvorumLockRegistry
      * that.
      */
     Reentry reenter(long timeToLive) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (hasEnded) {
           return Reentry.NOT_HELD;
         } else if (lock.isHeld()) {
@@ -237,7 +236,7 @@ public final class KvorumLockRegistry
     }
 
     boolean renew(long timeToLive) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (hasEnded || !lock.isHeld()) {
           return false;
         }
@@ -249,7 +248,7 @@ public final class KvorumLockRegistry
 
     /** Returns false if the ownership had already ended. */
     boolean unlock() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (hasEnded) {
           return false;
         } else if (--entries > 0) {
@@ -278,7 +277,7 @@ public final class KvorumLockRegistry
 
     private void look() {
       endIf(this::isOver);
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (!hasEnded) {
           setAlarm();
         }
@@ -286,7 +285,7 @@ public final class KvorumLockRegistry
     }
 
     private boolean isOver() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         return firstUntimed == 0 ? System.nanoTime() - deadline >= 0 : !thread.isAlive();
       }
     }
@@ -296,13 +295,13 @@ public final class KvorumLockRegistry
     }
 
     private void endIf(BooleanSupplier condition) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         if (hasEnded || !condition.getAsBoolean()) {
           return;
         }
         hasEnded = true;
         synchronized (ended) {
-          ended.put(new Owner(lock.name(), thread.getId()), entries);
+          ended.put(new Owner(lock.name(), thread.threadId()), entries);
           if (ended.size() > MAX_REMEMBERED) {
             ended.remove(ended.keySet().iterator().next());
           }

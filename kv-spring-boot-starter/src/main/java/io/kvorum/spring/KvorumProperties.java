@@ -81,7 +81,7 @@ public record KvorumProperties(
       @Nullable String cert, @Nullable String key, @Nullable String ca, boolean optional) {}
 
   static KvorumProperties read(PropertyValues values) {
-    boolean unused = values.flag("client"); // refuses what is neither true nor false
+    var _ = values.flag("client"); // refuses what is neither true nor false
     Certificates tls =
         new Certificates(
             values.path("tls.cert"),

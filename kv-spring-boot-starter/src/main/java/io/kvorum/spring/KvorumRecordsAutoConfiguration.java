@@ -102,13 +102,11 @@ final class KvorumRecordsAutoConfiguration {
     @Bean(BeanNames.PREFIX + "kvorumQueueMetrics")
     MeterBinder kvorumQueueMetrics(RecordBeans beans) {
       return registry ->
-          beans.onEachQueue(
-              queue -> {
-                if (registry.find("kvorum.queue.depth").tag("queue", queue.name()).gauge()
-                    == null) {
-                  new QueueMetrics(queue).bindTo(registry);
-                }
-              });
+          beans.onEachQueue(queue -> {
+            if (registry.find("kvorum.queue.depth").tag("queue", queue.name()).gauge() == null) {
+              new QueueMetrics(queue).bindTo(registry);
+            }
+          });
     }
 
     @Bean(BeanNames.PREFIX + "kvorumRecordsMetrics")

@@ -122,7 +122,7 @@ public final class KvorumSessionRepository
     this.split = new SplitSessions(kv, index, events);
     this.whole = new WholeSessions(kv, index, events);
     this.javaSerialization = javaSerialization(ClassUtils.getDefaultClassLoader());
-    var unused =
+    var _ =
         cleaner.scheduleWithFixedDelay(
             this::cleanUp, CLEAN_UP_SECONDS, CLEAN_UP_SECONDS, TimeUnit.SECONDS);
   }
@@ -181,11 +181,10 @@ public final class KvorumSessionRepository
   public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
     StackReserve.check();
     notNull(publisher, "publisher");
-    events.listen(
-        (kind, id, commitTs) -> {
-          AbstractSessionEvent event = event(kind, id, commitTs);
-          return () -> publisher.publishEvent(event);
-        });
+    events.listen((kind, id, commitTs) -> {
+      AbstractSessionEvent event = event(kind, id, commitTs);
+      return () -> publisher.publishEvent(event);
+    });
     cleaner.execute(this::cleanUp); // begins the watch
   }
 
@@ -242,18 +241,17 @@ public final class KvorumSessionRepository
     if (id == null || id.length() > MAX_ID) {
       return null;
     }
-    return RequestOutage.guard(
-        () -> {
-          long now = now();
-          FoundSession found = split.find(id, now);
-          return valid(found == null ? whole.open(id, now) : found);
-        });
+    return RequestOutage.guard(() -> {
+      long now = now();
+      FoundSession found = split.find(id, now);
+      return valid(found == null ? whole.open(id, now) : found);
+    });
   }
 
   @Override
   public void deleteById(@Nullable String id) {
     if (id != null && id.length() <= MAX_ID) {
-      boolean unused = transact(tx -> delete(tx, id, Kind.DELETED));
+      boolean _ = transact(tx -> delete(tx, id, Kind.DELETED));
     }
   }
 
@@ -330,19 +328,17 @@ public final class KvorumSessionRepository
   }
 
   private <T> T transact(Function<Transaction, T> body) {
-    return RequestOutage.guard(
-        () -> {
-          try {
-            return kv.transact(
-                tx -> {
-                  events.beginAfter(tx.readTimestamp());
-                  return body.apply(tx);
-                });
-          } catch (WriteConflictException | KeyLockedException e) {
-            throw new UnavailableException(
-                "timed out waiting for concurrent updates of the session", e);
-          }
+    return RequestOutage.guard(() -> {
+      try {
+        return kv.transact(tx -> {
+          events.beginAfter(tx.readTimestamp());
+          return body.apply(tx);
         });
+      } catch (WriteConflictException | KeyLockedException e) {
+        throw new UnavailableException(
+            "timed out waiting for concurrent updates of the session", e);
+      }
+    });
   }
 
   private boolean delete(Transaction tx, String id, Kind why) {

@@ -30,7 +30,7 @@ final class LazyQueues implements LazyInitializationExcludeFilter, BeanRegistrat
   static void create(ConfigurableListableBeanFactory beans) {
     for (String name : beans.getBeanDefinitionNames()) {
       if (beans.containsBeanDefinition(name) && beans.getBeanDefinition(name).hasAttribute(MARK)) {
-        Object unused = beans.getBean(name);
+        var _ = beans.getBean(name);
       }
     }
   }

@@ -171,14 +171,13 @@ final class PropertyNames {
     for (ConfigurationPropertySource source : sources) {
       below(ROOT, source)
           .filter(name -> isMistake(source, name))
-          .forEach(
-              name ->
-                  found.add(
-                      name
-                          + " is not a known property (the nearest"
-                          + " is "
-                          + full(nearest(name))
-                          + ")"));
+          .forEach(name ->
+              found.add(
+                  name
+                      + " is not a known property (the nearest"
+                      + " is "
+                      + full(nearest(name))
+                      + ")"));
     }
     if (!found.isEmpty()) {
       throw new InvalidArgumentException(
@@ -208,10 +207,9 @@ final class PropertyNames {
 
   private boolean isSet(ConfigurationPropertyName name) {
     return StreamSupport.stream(sources.spliterator(), false)
-        .anyMatch(
-            source ->
-                source.getConfigurationProperty(name) != null
-                    || below(name, source).anyMatch(PropertyNames::isKnown));
+        .anyMatch(source ->
+            source.getConfigurationProperty(name) != null
+                || below(name, source).anyMatch(PropertyNames::isKnown));
   }
 
   private boolean isForeign(ConfigurationPropertyName name) {

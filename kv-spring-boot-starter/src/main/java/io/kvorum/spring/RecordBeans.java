@@ -86,10 +86,9 @@ final class RecordBeans implements BeanPostProcessor {
    */
   List<Workers> workersWithoutOwner() {
     return workers.entrySet().stream()
-        .filter(
-            bean ->
-                !"".equals(beans.getMergedBeanDefinition(bean.getKey()).getDestroyMethodName())
-                    && !beans.isFactoryBean(bean.getKey()))
+        .filter(bean ->
+            !"".equals(beans.getMergedBeanDefinition(bean.getKey()).getDestroyMethodName())
+                && !beans.isFactoryBean(bean.getKey()))
         .map(Map.Entry::getValue)
         .toList();
   }

@@ -139,7 +139,7 @@ final class SessionEvents implements AutoCloseable {
 
   private void later(long millis, Runnable task) {
     try {
-      var unused = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
+      var _ = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       cancel();
     }

@@ -43,11 +43,10 @@ final class SpringTransactions implements BeanPostProcessor {
    */
   private static boolean hasEnded() {
     return StackWalker.getInstance()
-        .walk(
-            calls ->
-                calls
-                    .takeWhile(call -> !BEGIN_TRANSACTIONS.contains(call.getClassName()))
-                    .anyMatch(SpringTransactions::runsCallbacksAfterTheEnd));
+        .walk(calls ->
+            calls
+                .takeWhile(call -> !BEGIN_TRANSACTIONS.contains(call.getClassName()))
+                .anyMatch(SpringTransactions::runsCallbacksAfterTheEnd));
   }
 
   private static boolean runsCallbacksAfterTheEnd(StackWalker.StackFrame call) {

@@ -3,7 +3,6 @@ package io.kvorum.spring;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Daemons;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import java.time.Duration;
@@ -63,7 +62,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final boolean isEnabled;
   private final Duration grace;
 
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private final IdentityHashMap<HandlerMethod, Workers> started = new IdentityHashMap<>();
@@ -105,7 +104,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private boolean hasHandlers() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return !handlers.isEmpty();
     }
   }
@@ -113,7 +112,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private void createHiddenHandlers() {
     Set<String> queues =
         new HashSet<>(List.of(context.getBeanNamesForType(WorkQueue.class, true, false)));
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       handlers.forEach(handler -> queues.remove(handler.queueBean()));
     }
     if (isEnabled && !queues.isEmpty()) {
@@ -122,7 +121,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private void add(List<HandlerMethod> found) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       List<HandlerMethod> all = new ArrayList<>(handlers);
       for (HandlerMethod handler : found) {
         all.forEach(handler::checkBeside);
@@ -145,7 +144,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     } catch (RuntimeException e) {
       String refusal = "The handlers of the bean \"" + name + "\" do not run: " + e.getMessage();
       LOG.error("{}", refusal, e);
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         refusals.add(refusal);
       }
     }
@@ -171,7 +170,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @EventListener
   void onRestarted(ContextStartedEvent event) {
     if (isOwn(event)) {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         awaitsEndOfRestart = false;
       }
       startInBackground();
@@ -182,7 +181,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   @EventListener
   @Order(Ordered.HIGHEST_PRECEDENCE)
   void beforeOtherListeners(ContextStartedEvent event) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (isOwn(event) && awaitsEndOfRestart) {
         Thread restarting = Thread.currentThread();
         inBackground(() -> pollUntil(() -> noteEndOfRestart(restarting)));
@@ -191,7 +190,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private boolean noteEndOfRestart(Thread restarting) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       awaitsEndOfRestart &=
           Stream.of(restarting.getStackTrace()).anyMatch(WorkerLifecycle::isRestart);
       return !awaitsEndOfRestart;
@@ -213,7 +212,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
 
   @Override
   public void start() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       isRunning = true;
       awaitsEndOfRestart = wasStoppedByRestart && context.isRunning();
       wasStoppedByRestart = false;
@@ -224,15 +223,14 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   /* No event follows a stop and start by the service's code, also through Spring's processor. */
   @Override
   public void stop(Runnable callback) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       wasStoppedByRestart =
           callback.getClass().getNestHost() == DefaultLifecycleProcessor.class
               && StackWalker.getInstance()
-                  .walk(
-                      calls ->
-                          calls
-                              .map(StackWalker.StackFrame::toStackTraceElement)
-                              .anyMatch(WorkerLifecycle::isRestart));
+                  .walk(calls ->
+                      calls
+                          .map(StackWalker.StackFrame::toStackTraceElement)
+                          .anyMatch(WorkerLifecycle::isRestart));
     }
     stop();
     callback.run();
@@ -250,42 +248,40 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
 
   @Override
   public boolean isRunning() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return isRunning;
     }
   }
 
   /** One sentence for each set of workers that cannot run jobs at the moment. */
   List<String> problems() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       Map<String, Workers> all = new TreeMap<>(beans.workers());
       started.forEach((handler, workers) -> all.put(handler.queue().name(), workers));
       List<String> problems = new ArrayList<>(refusals);
-      all.forEach(
-          (name, workers) ->
-              workers
-                  .failure()
-                  .ifPresent(
-                      e ->
-                          problems.add(
-                              "The workers \""
-                                  + name
-                                  + "\" of this instance are failing: "
-                                  + e
-                                  + ". Check its log.")));
+      all.forEach((name, workers) ->
+          workers
+              .failure()
+              .ifPresent(e ->
+                  problems.add(
+                      "The workers \""
+                          + name
+                          + "\" of this instance are failing: "
+                          + e
+                          + ". Check its log.")));
       return problems;
     }
   }
 
   private void becomeReady() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       isReady = true;
       startInBackground();
     }
   }
 
   private void startInBackground() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (isReady && isEnabled && hasHandlers() && !tryToStart()) {
         inBackground(() -> pollUntil(this::tryToStart));
       }
@@ -314,7 +310,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
    * it would lose an attempt.
    */
   private boolean tryToStart() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (isRunning) {
         if (awaitsEndOfRestart || !context.isRunning() || !beans.unopened().isEmpty()) {
           return false;
@@ -334,13 +330,13 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
 
   private void stopTogetherWith(Collection<Workers> others) {
     List<Workers> all = new ArrayList<>(others);
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       isRunning = false;
       all.addAll(started.values());
     }
     all.forEach(workers -> workers.stop(grace));
     all.forEach(workers -> workers.close(grace)); // the first deadline stays
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       started.values().removeAll(all); // only now, so that a concurrent stop waits too
     }
   }

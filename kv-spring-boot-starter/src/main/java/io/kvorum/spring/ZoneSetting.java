@@ -43,7 +43,7 @@ final class ZoneSetting implements AutoCloseable {
   void start(KvNode node) {
     String name = zone;
     if (name != null) {
-      Future<?> unused =
+      Future<?> _ =
           attempts.scheduleWithFixedDelay(() -> store(node, name), 0, 1, TimeUnit.SECONDS);
     }
   }

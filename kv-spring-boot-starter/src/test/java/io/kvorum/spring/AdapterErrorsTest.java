@@ -102,15 +102,14 @@ final class AdapterErrorsTest {
     addSessionCallbacks(uses);
     addTestkitCallbacks(uses);
     binders()
-        .forEach(
-            binder ->
-                uses.put(
-                    PublicApi.nameOf(binder.getClass()) + ".bindTo",
-                    code -> {
-                      MeterRegistry registry = new SimpleMeterRegistry();
-                      registry.config().onMeterAdded(meter -> code.run());
-                      assertFails(() -> binder.bindTo(registry));
-                    }));
+        .forEach(binder ->
+            uses.put(
+                PublicApi.nameOf(binder.getClass()) + ".bindTo",
+                code -> {
+                  MeterRegistry registry = new SimpleMeterRegistry();
+                  registry.config().onMeterAdded(meter -> code.run());
+                  assertFails(() -> binder.bindTo(registry));
+                }));
     assertThat(
             types.stream()
                 .flatMap(type -> PublicApi.callsOf(type).stream())
@@ -130,12 +129,11 @@ final class AdapterErrorsTest {
   private void throwEachKind(ThrowingConsumer<Runnable> use) throws Throwable {
     for (Thrown kind : Thrown.values()) {
       AtomicInteger calls = new AtomicInteger();
-      use.accept(
-          () -> {
-            if (calls.incrementAndGet() == 1) {
-              Thrown.raise(kind.create());
-            }
-          });
+      use.accept(() -> {
+        if (calls.incrementAndGet() == 1) {
+          Thrown.raise(kind.create());
+        }
+      });
       assertThat(calls).as("%s", kind).hasPositiveValue();
       assertServing();
     }
@@ -146,10 +144,8 @@ final class AdapterErrorsTest {
     uses.put(
         set + "SessionIdGenerator",
         code ->
-            failsOneSave(
-                sessions ->
-                    sessions.setSessionIdGenerator(
-                        () -> after(code, UUID.randomUUID().toString()))));
+            failsOneSave(sessions ->
+                sessions.setSessionIdGenerator(() -> after(code, UUID.randomUUID().toString()))));
     uses.put(
         set + "IndexResolver",
         code -> failsOneSave(sessions -> sessions.setIndexResolver(any -> after(code, Map.of()))));
@@ -213,16 +209,14 @@ final class AdapterErrorsTest {
   private static void leavesNoNode(Runnable code, Consumer<Consumer<KvNode.Builder>> start) {
     int port = FreePorts.choose(1).get(0);
     AtomicInteger nodes = new AtomicInteger();
-    assertFails(
-        () ->
-            start.accept(
-                node -> {
-                  if (nodes.incrementAndGet() == 1) {
-                    node.peer("n1", "127.0.0.1:" + port);
-                  } else {
-                    code.run();
-                  }
-                }));
+    assertFails(() ->
+        start.accept(node -> {
+          if (nodes.incrementAndGet() == 1) {
+            node.peer("n1", "127.0.0.1:" + port);
+          } else {
+            code.run();
+          }
+        }));
     assertFree(port);
   }
 
@@ -253,10 +247,9 @@ final class AdapterErrorsTest {
     assertThat(
             types.stream()
                 .filter(type -> !type.isInterface() && !type.isRecord())
-                .filter(
-                    type ->
-                        PublicApi.instanceMethodsOf(type).stream()
-                            .anyMatch(call -> !call.isAnnotationPresent(Bean.class))))
+                .filter(type ->
+                    PublicApi.instanceMethodsOf(type).stream()
+                        .anyMatch(call -> !call.isAnnotationPresent(Bean.class))))
         .containsExactlyInAnyOrder(
             KvorumLockRegistry.class,
             KvorumLockProvider.class,
@@ -273,81 +266,75 @@ final class AdapterErrorsTest {
 
   @Test
   void aRegistrysLockIsReleased() {
-    onBothStacks(
-        stack -> {
-          try (KvorumLockRegistry ours = new KvorumLockRegistry(kv, HOUR);
-              KvorumLockRegistry theirs = new KvorumLockRegistry(kv, HOUR)) {
-            Lock lock = ours.obtain("lock");
-            stack.run(lock::lock);
-            assertThat(stack.<Boolean>call(lock::tryLock)).isTrue();
-            stack.run(() -> ours.renewLock("lock"));
-            stack.run(lock::unlock);
-            Lock other = theirs.obtain("lock");
-            assertThat(other.tryLock()).isFalse();
-            stack.run(lock::unlock);
-            await().pollInSameThread().atMost(PATIENCE).until(other::tryLock);
-            other.unlock();
-            stack.run(ours::close);
-          }
-        });
+    onBothStacks(stack -> {
+      try (KvorumLockRegistry ours = new KvorumLockRegistry(kv, HOUR);
+          KvorumLockRegistry theirs = new KvorumLockRegistry(kv, HOUR)) {
+        Lock lock = ours.obtain("lock");
+        stack.run(lock::lock);
+        assertThat(stack.<Boolean>call(lock::tryLock)).isTrue();
+        stack.run(() -> ours.renewLock("lock"));
+        stack.run(lock::unlock);
+        Lock other = theirs.obtain("lock");
+        assertThat(other.tryLock()).isFalse();
+        stack.run(lock::unlock);
+        await().pollInSameThread().atMost(PATIENCE).until(other::tryLock);
+        other.unlock();
+        stack.run(ours::close);
+      }
+    });
   }
 
   @Test
   void aJobsLockIsReleased() {
     LockConfiguration times = new LockConfiguration(Instant.now(), "job", HOUR, Duration.ZERO);
-    onBothStacks(
-        stack -> {
-          try (KvorumLockProvider locks = new KvorumLockProvider(kv, HOUR)) {
-            SimpleLock first = stack.call(() -> locks.lock(times)).orElseThrow();
-            SimpleLock extended = stack.call(() -> first.extend(HOUR, Duration.ZERO)).orElseThrow();
-            assertThat(locks.lock(times)).isEmpty();
-            stack.run(extended::unlock);
-            await()
-                .atMost(PATIENCE)
-                .until(() -> locks.lock(times), Optional::isPresent)
-                .orElseThrow()
-                .unlock();
-            stack.run(locks::close);
-          }
-        });
+    onBothStacks(stack -> {
+      try (KvorumLockProvider locks = new KvorumLockProvider(kv, HOUR)) {
+        SimpleLock first = stack.call(() -> locks.lock(times)).orElseThrow();
+        SimpleLock extended = stack.call(() -> first.extend(HOUR, Duration.ZERO)).orElseThrow();
+        assertThat(locks.lock(times)).isEmpty();
+        stack.run(extended::unlock);
+        await()
+            .atMost(PATIENCE)
+            .until(() -> locks.lock(times), Optional::isPresent)
+            .orElseThrow()
+            .unlock();
+        stack.run(locks::close);
+      }
+    });
   }
 
   @Test
   void sessionsAndTheirEventsAreKept() {
-    onBothStacks(
-        stack -> {
-          try (KvorumSessionRepository sessions =
-              stack.call(() -> new KvorumSessionRepository(kv))) {
-            AtomicInteger events = new AtomicInteger();
-            stack.run(() -> sessions.setApplicationEventPublisher(any -> events.incrementAndGet()));
-            String id = stack.call(() -> saveOne(sessions));
-            Session found = stack.call(() -> Objects.requireNonNull(sessions.findById(id)));
-            assertThat(stack.<String>call(() -> found.getRequiredAttribute("a"))).isEqualTo("b");
-            stack.run(() -> sessions.deleteById(id));
-            await().atMost(PATIENCE).until(() -> events.get() == 2);
-            stack.run(sessions::close);
-          }
-        });
+    onBothStacks(stack -> {
+      try (KvorumSessionRepository sessions = stack.call(() -> new KvorumSessionRepository(kv))) {
+        AtomicInteger events = new AtomicInteger();
+        stack.run(() -> sessions.setApplicationEventPublisher(any -> events.incrementAndGet()));
+        String id = stack.call(() -> saveOne(sessions));
+        Session found = stack.call(() -> Objects.requireNonNull(sessions.findById(id)));
+        assertThat(stack.<String>call(() -> found.getRequiredAttribute("a"))).isEqualTo("b");
+        stack.run(() -> sessions.deleteById(id));
+        await().atMost(PATIENCE).until(() -> events.get() == 2);
+        stack.run(sessions::close);
+      }
+    });
   }
 
   @Test
   void metersAreBoundReadAndRemoved() {
-    onBothStacks(
-        stack -> {
-          for (MeterBinder binder : binders()) {
-            MeterRegistry registry = new SimpleMeterRegistry();
-            stack.run(() -> binder.bindTo(registry));
-            assertThat(registry.getMeters()).isNotEmpty();
-            stack.run(
-                () ->
-                    registry.forEachMeter(meter -> meter.measure().forEach(Measurement::getValue)));
-            if (binder instanceof KvorumMetrics metrics) {
-              stack.run(metrics::close);
-              assertServing();
-              assertThat(registry.getMeters()).isEmpty();
-            }
-          }
-        });
+    onBothStacks(stack -> {
+      for (MeterBinder binder : binders()) {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        stack.run(() -> binder.bindTo(registry));
+        assertThat(registry.getMeters()).isNotEmpty();
+        stack.run(
+            () -> registry.forEachMeter(meter -> meter.measure().forEach(Measurement::getValue)));
+        if (binder instanceof KvorumMetrics metrics) {
+          stack.run(metrics::close);
+          assertServing();
+          assertThat(registry.getMeters()).isEmpty();
+        }
+      }
+    });
   }
 
   @Test
@@ -357,30 +344,28 @@ final class AdapterErrorsTest {
             .endpoint("http://127.0.0.1:" + FreePorts.choose(1).get(0))
             .region("us-east-1")
             .keys("access", "secret");
-    onBothStacks(
-        stack -> {
-          S3Folder folder = stack.call(builder::open);
-          stack.run(folder::close);
-          assertThat(folder.path().getFileSystem().isOpen()).isFalse();
-        });
+    onBothStacks(stack -> {
+      S3Folder folder = stack.call(builder::open);
+      stack.run(folder::close);
+      assertThat(folder.path().getFileSystem().isOpen()).isFalse();
+    });
   }
 
   @Test
   void theTestkitLosesNoNodeAndStepsItsClockOnce() {
-    onBothStacks(
-        stack -> {
-          try (ThrowawayGroup own = stack.call(() -> ThrowawayGroup.start(1, node -> {}))) {
-            stack.run(() -> own.clock().advance(HOUR));
-            assertThat(own.clock().asClock().instant())
-                .isBefore(Instant.now().plus(HOUR).plus(PATIENCE));
-            int port = own.cluster().ports().get(0);
-            stack.run(() -> own.cluster().stop("n1"));
-            assertFree(port);
-            stack.call(() -> own.cluster().start("n1")).kv().put(KEY, KEY);
-            stack.run(own::close);
-            assertFree(port);
-          }
-        });
+    onBothStacks(stack -> {
+      try (ThrowawayGroup own = stack.call(() -> ThrowawayGroup.start(1, node -> {}))) {
+        stack.run(() -> own.clock().advance(HOUR));
+        assertThat(own.clock().asClock().instant())
+            .isBefore(Instant.now().plus(HOUR).plus(PATIENCE));
+        int port = own.cluster().ports().get(0);
+        stack.run(() -> own.cluster().stop("n1"));
+        assertFree(port);
+        stack.call(() -> own.cluster().start("n1")).kv().put(KEY, KEY);
+        stack.run(own::close);
+        assertFree(port);
+      }
+    });
   }
 
   /* The empty stack comes first, because the JVM cannot repeat a failed class initialization. */

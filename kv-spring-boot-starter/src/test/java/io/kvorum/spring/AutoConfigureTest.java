@@ -97,64 +97,56 @@ class AutoConfigureTest {
               .withBean(KvNode.class, group::node, bean -> bean.setDestroyMethodName(""));
       service
           .withPropertyValues("server.servlet.session.timeout=90", "kvorum.session.enabled=true")
-          .run(
-              context -> {
-                assertThat(context).hasSingleBean(LockRegistry.class);
-                assertThat(context).hasSingleBean(LockProvider.class);
-                assertThat(
-                        context
-                            .getBean(SessionRepository.class)
-                            .createSession()
-                            .getMaxInactiveInterval())
-                    .hasSeconds(90);
-              });
-      service.run(
-          context ->
-              assertThat(context).as("beside the JDBC store").doesNotHaveBean("sessionRepository"));
+          .run(context -> {
+            assertThat(context).hasSingleBean(LockRegistry.class);
+            assertThat(context).hasSingleBean(LockProvider.class);
+            assertThat(
+                    context
+                        .getBean(SessionRepository.class)
+                        .createSession()
+                        .getMaxInactiveInterval())
+                .hasSeconds(90);
+          });
+      service.run(context ->
+          assertThat(context).as("beside the JDBC store").doesNotHaveBean("sessionRepository"));
       service
           .withClassLoader(new FilteredClassLoader("org.springframework.session.jdbc"))
           .run(context -> assertThat(context).hasBean("sessionRepository"));
       for (String name : List.of("save-mode", "flush-mode")) {
         service
             .withPropertyValues("kvorum.session.enabled=true", "kvorum.session." + name + "=3")
-            .run(
-                context ->
-                    assertThat(context)
-                        .getFailure()
-                        .hasMessageContaining(name + " is \"3\": allowed"));
+            .run(context ->
+                assertThat(context).getFailure().hasMessageContaining(name + " is \"3\": allowed"));
       }
       service
           .withBean(DefaultLockRegistry.class)
           .withBean(LockProvider.class, () -> job -> Optional.empty())
           .withPropertyValues("kvorum.session.enabled=false")
-          .run(
-              context ->
-                  assertThat(context)
-                      .hasSingleBean(LockRegistry.class)
-                      .hasSingleBean(LockProvider.class)
-                      .doesNotHaveBean(SessionRepository.class));
+          .run(context ->
+              assertThat(context)
+                  .hasSingleBean(LockRegistry.class)
+                  .hasSingleBean(LockProvider.class)
+                  .doesNotHaveBean(SessionRepository.class));
       service
           .withClassLoader(
               new FilteredClassLoader(
                   "org.springframework.integration",
                   "org.springframework.session",
                   "net.javacrumbs"))
-          .run(
-              context ->
-                  assertThat(context)
-                      .hasSingleBean(ReplicatedKv.class)
-                      .doesNotHaveBean("kvorumLockRegistry")
-                      .doesNotHaveBean("kvorumLockProvider")
-                      .doesNotHaveBean("sessionRepository"));
+          .run(context ->
+              assertThat(context)
+                  .hasSingleBean(ReplicatedKv.class)
+                  .doesNotHaveBean("kvorumLockRegistry")
+                  .doesNotHaveBean("kvorumLockProvider")
+                  .doesNotHaveBean("sessionRepository"));
       for (String name :
           List.of("kvorum.lock-registry.time-to-live", "kvorum.shedlock.time-to-live")) {
         service
             .withPropertyValues(name + "=2h")
-            .run(
-                context ->
-                    assertThat(context)
-                        .getFailure()
-                        .hasMessageContaining(name + ": timeToLive is PT2H"));
+            .run(context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasMessageContaining(name + ": timeToLive is PT2H"));
       }
     }
   }

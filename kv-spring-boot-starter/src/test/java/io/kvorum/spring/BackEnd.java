@@ -53,16 +53,15 @@ interface BackEnd extends AutoCloseable {
   @SuppressWarnings("unchecked")
   private static FindByIndexNameSessionRepository<Session> set(
       Object repository, Map<String, Object> settings) {
-    settings.forEach(
-        (name, value) -> {
-          Method setter =
-              Stream.of(repository.getClass().getMethods())
-                  .filter(method -> method.getName().equals("set" + name))
-                  .filter(method -> method.getParameterTypes()[0].isInstance(value))
-                  .findFirst()
-                  .orElseThrow();
-          ReflectionUtils.invokeMethod(setter, repository, value);
-        });
+    settings.forEach((name, value) -> {
+      Method setter =
+          Stream.of(repository.getClass().getMethods())
+              .filter(method -> method.getName().equals("set" + name))
+              .filter(method -> method.getParameterTypes()[0].isInstance(value))
+              .findFirst()
+              .orElseThrow();
+      ReflectionUtils.invokeMethod(setter, repository, value);
+    });
     return (FindByIndexNameSessionRepository<Session>) repository;
   }
 

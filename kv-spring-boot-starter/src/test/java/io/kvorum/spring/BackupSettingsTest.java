@@ -59,7 +59,7 @@ class BackupSettingsTest {
     Path folder = dir.resolve("backups");
     Backup oldest;
     try (KvNode node = KvNode.open(dir.resolve("data"))) {
-      Commit unused = node.kv().put(KEY, KEY);
+      var _ = node.kv().put(KEY, KEY);
       oldest = node.backup(folder);
     }
     Commit last;
@@ -97,21 +97,19 @@ class BackupSettingsTest {
     Path folder = dir.resolve("backups");
     try (KvNode node = KvNode.open(dir.resolve("lost"))) {
       node.kv().put(KEY, KEY);
-      Backup unused = node.backup(folder);
+      var _ = node.backup(folder);
     }
     assertThatThrownBy(() -> start(Map.of("folder", folder.toString())).close())
         .rootCause()
         .isInstanceOf(UnavailableException.class)
         .hasMessageContainingAll(folder.toString(), "kv restore", "move the backups away");
-    assertThatThrownBy(
-            () ->
-                PlainContext.start(dir.resolve("data"), "kvorum.", Map.of("founding", "false"))
-                    .close())
+    assertThatThrownBy(() ->
+            PlainContext.start(dir.resolve("data"), "kvorum.", Map.of("founding", "false")).close())
         .rootCause()
         .hasMessageContaining("founded only on request");
     assertThat(dir.resolve("data")).doesNotExist();
 
-    Commit unused = KvNode.builder().dataDir(dir.resolve("data")).restore(folder);
+    var _ = KvNode.builder().dataDir(dir.resolve("data")).restore(folder);
     try (var context =
         PlainContext.start(
             dir.resolve("data"),

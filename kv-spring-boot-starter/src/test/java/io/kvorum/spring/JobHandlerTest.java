@@ -155,9 +155,8 @@ class JobHandlerTest {
     group
         .node()
         .kv()
-        .transact(
-            tx ->
-                IntStream.range(0, 100).mapToObj(i -> mails.in(tx).enqueue(new Mail(i))).toList());
+        .transact(tx ->
+            IntStream.range(0, 100).mapToObj(i -> mails.in(tx).enqueue(new Mail(i))).toList());
     try (var service = start(Relay.class, "--spring.main.lazy-initialization=" + lazy)) {
       awaitEmpty(mails);
       assertThat(service.getBean(Relay.class).heard).hasSize(100);
@@ -355,7 +354,7 @@ class JobHandlerTest {
 
   @Test
   void anInstanceCanRunWithoutWorkers() {
-    try (var unused = start(Relay.class, "--kvorum.jobs.enabled=false")) {
+    try (var _ = start(Relay.class, "--kvorum.jobs.enabled=false")) {
       assertThat(hasWorkers(mails)).isFalse();
     }
   }
@@ -462,7 +461,7 @@ class JobHandlerTest {
   @Test
   void aHandlerIsCalledThroughItsProxyAndADeadLetterShowsItsException() {
     reports.enqueue(new Report(0));
-    try (var unused = start(Advised.class, "--queue=" + reports.name())) {
+    try (var _ = start(Advised.class, "--queue=" + reports.name())) {
       awaitEmpty(reports);
     }
     assertThat(reports.deadLetters().page(null, 1).items().get(0).error())
@@ -472,7 +471,7 @@ class JobHandlerTest {
   @Test
   void aHandlerMayBeInAnyPackage() {
     mails.enqueue(new Mail(0));
-    try (var unused = start(Reminders.class, "--queue=" + mails.name())) {
+    try (var _ = start(Reminders.class, "--queue=" + mails.name())) {
       awaitCompleted(mails);
     }
   }
@@ -535,7 +534,7 @@ class JobHandlerTest {
     mails.enqueue(new Mail(0));
     try (var service = start(Hidden.class, "--spring.main.lazy-initialization=" + lazy)) {
       assertThat(service.getBeanFactory().containsSingleton("mailer")).isEqualTo(!lazy);
-      Mailer unused = service.getBean(Mailer.class);
+      var _ = service.getBean(Mailer.class);
       awaitCompleted(mails);
       assertThat(Hidden.CALLS).containsExactly("send", "send");
     }
@@ -544,7 +543,7 @@ class JobHandlerTest {
   @Test
   void aHandlerThatALazyBeanHidesRuns() {
     mails.enqueue(new Mail(0));
-    try (var unused = start(LazyBeans.Hiding.class, "--queue=" + mails.name())) {
+    try (var _ = start(LazyBeans.Hiding.class, "--queue=" + mails.name())) {
       awaitCompleted(mails);
     }
   }
@@ -555,14 +554,13 @@ class JobHandlerTest {
             LazyBeans.Printing.class, true,
             LazyBeans.TwoMailers.class, true,
             LazyBeans.Hiding.class, false)
-        .forEach(
-            (type, runsJobs) -> {
-              try (var service =
-                  start(type, "--queue=" + mails.name(), "--kvorum.jobs.enabled=" + runsJobs)) {
-                assertThat(service.getBeanFactory().getSingletonNames())
-                    .doesNotContain("printer", "spare", "mailer");
-              }
-            });
+        .forEach((type, runsJobs) -> {
+          try (var service =
+              start(type, "--queue=" + mails.name(), "--kvorum.jobs.enabled=" + runsJobs)) {
+            assertThat(service.getBeanFactory().getSingletonNames())
+                .doesNotContain("printer", "spare", "mailer");
+          }
+        });
   }
 
   static class Wrapped {
@@ -580,7 +578,7 @@ class JobHandlerTest {
   @Test
   void aProxyOfAHandlersBeanIsNoSecondHandler() {
     mails.enqueue(new Mail(0));
-    try (var unused = start(Wrapped.class)) {
+    try (var _ = start(Wrapped.class)) {
       awaitCompleted(mails);
     }
   }
@@ -598,7 +596,7 @@ class JobHandlerTest {
     try (var service = start(LazyAndInvalid.class)) {
       WorkerLifecycle workers = service.getBean(WorkerLifecycle.class);
       assertThat(workers.problems()).isEmpty();
-      Object unused = service.getBean("late");
+      var _ = service.getBean("late");
       await().atMost(PATIENCE).until(() -> !workers.problems().isEmpty());
       assertThat(workers.problems()).singleElement().asString().contains("NoParameter.send");
     }
@@ -624,7 +622,7 @@ class JobHandlerTest {
   @Test
   void aFinalHandlerWithoutAProxyRuns() {
     mails.enqueue(new Mail(0));
-    try (var unused = start(FinalHandler.class)) {
+    try (var _ = start(FinalHandler.class)) {
       awaitCompleted(mails);
     }
   }
@@ -649,17 +647,16 @@ class JobHandlerTest {
               new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
       database.setReadOnly(place == READ_ONLY);
       database.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
-      database.executeWithoutResult(
-          status -> {
-            switch (place) {
-              case INSIDE, READ_ONLY -> complete.run();
-              case CAUGHT -> assertThatThrownBy(complete::run).isNotNull();
-              case AFTER_COMMIT -> afterCommit(complete);
-              case IN_NEW_AFTER_COMMIT ->
-                  afterCommit(() -> database.executeWithoutResult(next -> complete.run()));
-              default -> {}
-            }
-          });
+      database.executeWithoutResult(status -> {
+        switch (place) {
+          case INSIDE, READ_ONLY -> complete.run();
+          case CAUGHT -> assertThatThrownBy(complete::run).isNotNull();
+          case AFTER_COMMIT -> afterCommit(complete);
+          case IN_NEW_AFTER_COMMIT ->
+              afterCommit(() -> database.executeWithoutResult(next -> complete.run()));
+          default -> {}
+        }
+      });
       if (place == AFTER) {
         complete.run();
       }
@@ -718,7 +715,7 @@ class JobHandlerTest {
   void aBeansDeclarationGivesAGenericHandlerItsPayload() {
     mails.enqueue(new Mail(0));
     reports.enqueue(new Report(0));
-    try (var unused = start(Boxes.class)) {
+    try (var _ = start(Boxes.class)) {
       awaitCompleted(mails);
       awaitCompleted(reports);
     }
@@ -794,11 +791,10 @@ class JobHandlerTest {
             Final.class, "FinalHandler.send must be public and not final",
             NotInTheInterface.class, "Task.send",
             Advised.class, "needs one WorkQueue bean of Report")
-        .forEach(
-            (service, message) ->
-                assertThatThrownBy(() -> start(service, "--queue=" + mails.name()))
-                    .isInstanceOf(InvalidArgumentException.class)
-                    .hasMessageContaining(message));
+        .forEach((service, message) ->
+            assertThatThrownBy(() -> start(service, "--queue=" + mails.name()))
+                .isInstanceOf(InvalidArgumentException.class)
+                .hasMessageContaining(message));
     assertThatThrownBy(() -> start(Relay.class, "--kvorum.jobs.grace-period=-1s"))
         .hasMessageContaining("kvorum.jobs.grace-period must be between");
   }

@@ -131,7 +131,7 @@ class JobLogTest {
             .open(kv);
     now.set(start.plus(Duration.ofMinutes(65)));
     List<String> ran = new CopyOnWriteArrayList<>();
-    try (Workers unused = mails.work(1, job -> ran.add(job.id()))) {
+    try (Workers _ = mails.work(1, job -> ran.add(job.id()))) {
       await().atMost(PATIENCE).until(() -> ran.size() == 2);
     }
     assertThat(warnings)

@@ -113,7 +113,7 @@ class LocksTest {
     LockRegistry<?> typed = registry;
     for (int i = 1; i <= 20; i++) {
       int number = i;
-      var unused =
+      var _ =
           Outcome.elsewhere(
               () -> Outcome.of(() -> typed.executeLocked("job", () -> served.add(number))));
       await().pollInterval(Duration.ofMillis(1)).until(() -> registry.size() == number);

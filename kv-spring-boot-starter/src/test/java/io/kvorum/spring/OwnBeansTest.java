@@ -86,10 +86,8 @@ class OwnBeansTest {
   private ConfigurableApplicationContext start(
       Class<?> service, List<String> takenNames, String... properties) {
     SpringApplication application = new SpringApplication(service);
-    application.addInitializers(
-        (GenericApplicationContext context) ->
-            takenNames.forEach(
-                name -> context.registerBean(name, User.class, () -> new User(name))));
+    application.addInitializers((GenericApplicationContext context) ->
+        takenNames.forEach(name -> context.registerBean(name, User.class, () -> new User(name))));
     Stream<String> usual =
         Stream.of(
             "server.port=0",

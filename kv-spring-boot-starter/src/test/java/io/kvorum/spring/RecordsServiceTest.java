@@ -120,11 +120,10 @@ class RecordsServiceTest {
 
     @GetMapping("/register")
     String register() {
-      return kv.transact(
-          tx -> {
-            users.in(tx).put(new User("ann", "ann@example.com"));
-            return mails.in(tx).enqueue(new Welcome("ann"));
-          });
+      return kv.transact(tx -> {
+        users.in(tx).put(new User("ann", "ann@example.com"));
+        return mails.in(tx).enqueue(new Welcome("ann"));
+      });
     }
 
     @GetMapping("/admin")
@@ -188,7 +187,7 @@ class RecordsServiceTest {
       assertLiveButUnavailable(service);
       assertThat(get(service, "/actuator/kvorum")).contains("users", "is not open");
 
-      try (KvNode unused =
+      try (var _ =
           KvNode.builder()
               .dataDir(dir)
               .peer("n1")
@@ -267,7 +266,7 @@ class RecordsServiceTest {
           WorkQueue.builder("mails", Welcome.class)
               .maxAttempts(1)
               .open(service.getBean(ReplicatedKv.class));
-      try (Workers unused =
+      try (Workers _ =
           mails.work(
               1,
               job -> {
@@ -289,16 +288,14 @@ class RecordsServiceTest {
           () -> assertThat(get(service, "/actuator/kvorum")).contains("mails", "dead letter"));
       assertThat(get(service, "/actuator/health/readiness")).startsWith("200");
       MeterRegistry meters = service.getBean(MeterRegistry.class);
-      eventually(
-          () -> {
-            assertThat(
-                    meters.get("kvorum.queue.dead.letters").tag("queue", "mails").gauge().value())
-                .isOne();
-            assertThat(meters.get("kvorum.records.problems").gauges())
-                .filteredOn(gauge -> gauge.value() != 0)
-                .extracting(gauge -> gauge.getId().getTag("kind"))
-                .containsExactly("dead_letters");
-          });
+      eventually(() -> {
+        assertThat(meters.get("kvorum.queue.dead.letters").tag("queue", "mails").gauge().value())
+            .isOne();
+        assertThat(meters.get("kvorum.records.problems").gauges())
+            .filteredOn(gauge -> gauge.value() != 0)
+            .extracting(gauge -> gauge.getId().getTag("kind"))
+            .containsExactly("dead_letters");
+      });
     }
   }
 
@@ -373,12 +370,11 @@ class RecordsServiceTest {
                   "\"".repeat(5000)))
           .startsWith("200");
 
-      eventually(
-          () ->
-              assertThat(spans)
-                  .filteredOn(span -> "process mails".equals(span.name()))
-                  .extracting(span -> span.error() != null)
-                  .containsExactly(true, false));
+      eventually(() ->
+          assertThat(spans)
+              .filteredOn(span -> "process mails".equals(span.name()))
+              .extracting(span -> span.error() != null)
+              .containsExactly(true, false));
       assertThat(seen).containsExactly(trace, trace);
       records.detachAppender(log);
       records.setLevel(null);
@@ -394,13 +390,12 @@ class RecordsServiceTest {
 
       spans.clear();
       RuntimeException refusal = new IllegalStateException("sold out");
-      var unused =
+      var _ =
           service
               .getBean(ReplicatedKv.class)
-              .transactAsync(
-                  tx -> {
-                    throw refusal;
-                  });
+              .transactAsync(tx -> {
+                throw refusal;
+              });
       assertThat(tracer.currentSpan()).isNull();
       eventually(() -> assertThat(spans).extracting(MutableSpan::error).contains(refusal));
     }

@@ -118,6 +118,7 @@ abstract class RegistryContract {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality")
   void aWaitEndsByItsTimeAnInterruptOrTheUnlock() throws Exception {
     for (LockRegistry<?> at : List.of(registry, other)) {
       Lock wanted = at.obtain(key);
@@ -130,13 +131,12 @@ abstract class RegistryContract {
       assertThat(interrupted.get()).isEqualTo("InterruptedException");
 
       FutureTask<Boolean> patient =
-          new FutureTask<>(
-              () -> {
-                wanted.lock();
-                boolean wasInterrupted = Thread.interrupted();
-                wanted.unlock();
-                return wasInterrupted;
-              });
+          new FutureTask<>(() -> {
+            wanted.lock();
+            boolean wasInterrupted = Thread.interrupted();
+            wanted.unlock();
+            return wasInterrupted;
+          });
       waiting(patient).interrupt();
       lock.unlock();
       boolean keepsInterrupt = patient.get();
@@ -190,19 +190,18 @@ abstract class RegistryContract {
     List<Future<Boolean>> threads = new ArrayList<>();
     for (LockRegistry<?> at : List.of(registry, other, registry, other, registry, other)) {
       threads.add(
-          elsewhere(
-              () -> {
-                for (int i = 0; i < 5; i++) {
-                  at.executeLocked(
-                      key,
-                      () -> {
-                        int before = count.get();
-                        assertThat(isFree(other, key)).isFalse();
-                        count.set(before + 1);
-                      });
-                }
-                return true;
-              }));
+          elsewhere(() -> {
+            for (int i = 0; i < 5; i++) {
+              at.executeLocked(
+                  key,
+                  () -> {
+                    int before = count.get();
+                    assertThat(isFree(other, key)).isFalse();
+                    count.set(before + 1);
+                  });
+            }
+            return true;
+          }));
     }
     for (Future<Boolean> thread : threads) {
       assertThat(thread.get()).isTrue();
@@ -251,13 +250,10 @@ abstract class RegistryContract {
     List<String> extended = new ArrayList<>();
     List<Duration> firstTimes = new ArrayList<>();
     for (Consumer<String> extension : extensions) {
-      ShortTimeout.untilEnough(
-          first -> {
-            String name = UUID.randomUUID().toString();
-            return extendsInTime(name, first, extension)
-                && extended.add(name)
-                && firstTimes.add(first);
-          });
+      ShortTimeout.untilEnough(first -> {
+        String name = UUID.randomUUID().toString();
+        return extendsInTime(name, first, extension) && extended.add(name) && firstTimes.add(first);
+      });
     }
     ((DistributedLock) lock).lock(LONG);
     ((DistributedLock) lock).lock(BRIEF);

@@ -83,12 +83,11 @@ class RollbackTest {
               AutoConfigurations.of(
                   KvorumAutoConfiguration.class, KvorumSessionAutoConfiguration.class))
           .withPropertyValues(properties.toArray(String[]::new))
-          .run(
-              context -> {
-                FindByIndexNameSessionRepository<?> sessions =
-                    context.getBean(FindByIndexNameSessionRepository.class);
-                count.set(login(sessions));
-              });
+          .run(context -> {
+            FindByIndexNameSessionRepository<?> sessions =
+                context.getBean(FindByIndexNameSessionRepository.class);
+            count.set(login(sessions));
+          });
       return count.get();
     }
 

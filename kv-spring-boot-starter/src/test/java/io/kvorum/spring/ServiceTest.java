@@ -173,22 +173,21 @@ class ServiceTest {
       try (Lease lease = Lease.open(node.kv(), PATIENCE);
           KvorumLockProvider jobs = new KvorumLockProvider(node.kv(), PATIENCE)) {
         assertThat(lease.tryLock("stock")).isNotNull();
-        var unused = lease.lockAsync("stock", PATIENCE);
+        var _ = lease.lockAsync("stock", PATIENCE);
         SimpleLock job =
             jobs.lock(new LockConfiguration(Instant.now(), "report", PATIENCE, Duration.ZERO))
                 .orElseThrow();
         String claim = "{\"holder\":\"" + node.id() + "\",\"lock\":\"stock\",\"state\":";
         await()
             .atMost(PATIENCE)
-            .untilAsserted(
-                () ->
-                    assertThat(get(service, "/actuator/kvorum").body())
-                        .contains(
-                            "\"locks\":[" + claim + "\"holds\"}," + claim + "\"waits\"}]",
-                            "{\"problems\":[",
-                            "\"jobs\":[\"report\"]",
-                            "\"voters\":[\"n1\",\"n2\"]",
-                            "\"canStop\":false"));
+            .untilAsserted(() ->
+                assertThat(get(service, "/actuator/kvorum").body())
+                    .contains(
+                        "\"locks\":[" + claim + "\"holds\"}," + claim + "\"waits\"}]",
+                        "{\"problems\":[",
+                        "\"jobs\":[\"report\"]",
+                        "\"voters\":[\"n1\",\"n2\"]",
+                        "\"canStop\":false"));
         job.unlock();
       }
 
@@ -363,7 +362,7 @@ class ServiceTest {
                     }
                   })
               .get();
-      var unused = socket.sendText("CONNECT\naccept-version:1.2\n\n\0", true);
+      var _ = socket.sendText("CONNECT\naccept-version:1.2\n\n\0", true);
       assertThat(connected.get()).startsWith("CONNECTED");
 
       elsewhere.deleteById(session.getId());
@@ -467,9 +466,8 @@ class ServiceTest {
       KvorumAutoConfiguration.kvorumLogLevels().postProcessBeanFactory(beans);
       return loggers.stream()
           .skip(1)
-          .map(
-              name ->
-                  requireNonNull(logging.getLoggerConfiguration(name)).getEffectiveLevel().name())
+          .map(name ->
+              requireNonNull(logging.getLoggerConfiguration(name)).getEffectiveLevel().name())
           .collect(Collectors.joining(" "));
     } finally {
       set.accept(Arrays.asList("WARN", "ERROR", null));

@@ -61,13 +61,12 @@ class SessionsTest {
     this.kv = kv;
     this.sessions = new KvorumSessionRepository(kv);
     this.listening = new KvorumSessionRepository(kv);
-    listening.setApplicationEventPublisher(
-        event -> {
-          events.add((AbstractSessionEvent) event);
-          if (event instanceof SessionDeletedEvent) {
-            throw new IllegalStateException("a listener that fails ends no events");
-          }
-        });
+    listening.setApplicationEventPublisher(event -> {
+      events.add((AbstractSessionEvent) event);
+      if (event instanceof SessionDeletedEvent) {
+        throw new IllegalStateException("a listener that fails ends no events");
+      }
+    });
     listening.cleanUp();
   }
 

@@ -98,10 +98,8 @@ class StarterTest {
       kv.put(KEY, KEY);
       assertThat(kv.get(KEY)).isEqualTo(KEY);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(get(context, "/actuator/health/readiness").statusCode())
-                      .isEqualTo(200));
+          .untilAsserted(() ->
+              assertThat(get(context, "/actuator/health/readiness").statusCode()).isEqualTo(200));
       assertThat(get(context, "/actuator/health").body())
           .contains("kvorumReady", "the replica leads", "kvorumLive", "the replica runs");
       assertThat(get(context, "/actuator/metrics/kvorum.writes").body()).contains("success");

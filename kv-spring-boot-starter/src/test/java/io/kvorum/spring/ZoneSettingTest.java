@@ -53,10 +53,9 @@ class ZoneSettingTest {
       try (KvNode second = other.start()) {
         await()
             .atMost(Duration.ofMinutes(2))
-            .untilAsserted(
-                () ->
-                    assertThat(second.cluster().status().toString())
-                        .contains(at.get(0) + ", up, zone west"));
+            .untilAsserted(() ->
+                assertThat(second.cluster().status().toString())
+                    .contains(at.get(0) + ", up, zone west"));
       }
     }
   }

@@ -169,7 +169,7 @@ public final class DurableFiles {
       int end = content.limit();
       while (content.position() < end) {
         content.limit(Math.min(end, content.position() + MAX_WRITE_BYTES));
-        int unused = channel.write(content);
+        var _ = channel.write(content);
       }
       channel.force(true);
     }

@@ -30,7 +30,7 @@ public final class NativePath {
     String encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
     String here = System.getProperty("user.dir");
     try {
-      Path unused = Path.of(here);
+      var _ = Path.of(here);
     } catch (InvalidPathException e) {
       // Java then takes another directory for the working directory, and parts of it do not work at
       // all.

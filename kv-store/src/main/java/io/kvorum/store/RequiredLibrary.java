@@ -18,18 +18,17 @@ public record RequiredLibrary(String group, String artifact, String version) {
     StringBuilder text = new StringBuilder();
     StringBuilder maven = new StringBuilder();
     StringBuilder gradle = new StringBuilder();
-    found.forEach(
-        (library, other) -> {
-          text.append("Kvorum needs " + library + ", but the class path has " + other + ".\n");
-          maven.append(
-              String.format(
-                  Locale.ROOT,
-                  "  <dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>\n",
-                  library.group,
-                  library.artifact,
-                  library.version));
-          gradle.append("  implementation(\"" + library + "!!\")\n");
-        });
+    found.forEach((library, other) -> {
+      text.append("Kvorum needs " + library + ", but the class path has " + other + ".\n");
+      maven.append(
+          String.format(
+              Locale.ROOT,
+              "  <dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>\n",
+              library.group,
+              library.artifact,
+              library.version));
+      gradle.append("  implementation(\"" + library + "!!\")\n");
+    });
     return new StoreFailedException(
         text
             + "With Maven, add this to the dependencies in <dependencyManagement>:\n"

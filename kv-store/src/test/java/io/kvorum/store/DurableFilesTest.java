@@ -36,12 +36,11 @@ class DurableFilesTest {
         for (int thread = 0; thread < THREADS; thread++) {
           Path own = shared.resolve("n" + thread);
           made.add(
-              pool.submit(
-                  () -> {
-                    int unused = together.await(30, TimeUnit.SECONDS);
-                    DurableFiles.create(own);
-                    return null;
-                  }));
+              pool.submit(() -> {
+                var _ = together.await(30, TimeUnit.SECONDS);
+                DurableFiles.create(own);
+                return null;
+              }));
         }
         for (Future<?> each : made) {
           each.get(30, TimeUnit.SECONDS);

@@ -57,15 +57,14 @@ class PlatformTest {
     Path file = Files.writeString(dir.resolve("file"), "content");
     for (Platform platform : EnumSet.of(Platform.CURRENT, Platform.WINDOWS)) {
       FutureTask<Boolean> syncs =
-          new FutureTask<>(
-              () -> {
-                for (int i = 0; i < 200; i++) {
-                  platform.sync(file);
-                }
-                Thread.currentThread().interrupt();
-                platform.sync(file);
-                return Thread.interrupted();
-              });
+          new FutureTask<>(() -> {
+            for (int i = 0; i < 200; i++) {
+              platform.sync(file);
+            }
+            Thread.currentThread().interrupt();
+            platform.sync(file);
+            return Thread.interrupted();
+          });
       Thread thread = new Thread(syncs);
       thread.start();
       for (int i = 0; i < 200 && thread.isAlive(); i++) {

@@ -131,15 +131,14 @@ public final class TestClock {
     // The stopped replicas may have been removed.
     Set<String> ids = running.stream().map(KvNode::id).collect(Collectors.toSet());
     return running.stream()
-        .anyMatch(
-            node -> {
-              List<String> voters =
-                  node.members().values().stream()
-                      .filter(member -> member.role() == GroupMember.Role.VOTER)
-                      .map(GroupMember::id)
-                      .toList();
-              return 2 * voters.stream().filter(ids::contains).count() > voters.size();
-            });
+        .anyMatch(node -> {
+          List<String> voters =
+              node.members().values().stream()
+                  .filter(member -> member.role() == GroupMember.Role.VOTER)
+                  .map(GroupMember::id)
+                  .toList();
+          return 2 * voters.stream().filter(ids::contains).count() > voters.size();
+        });
   }
 
   private Duration left() {
@@ -158,7 +157,7 @@ public final class TestClock {
   private static void stamp(ReplicatedKv kv) {
     byte[] absent = Codec.uuid().encode(UUID.randomUUID());
     try {
-      var unused = kv.withTimeout(PATIENCE).update(Update.compareAndDelete(ANY_KEY, absent));
+      var _ = kv.withTimeout(PATIENCE).update(Update.compareAndDelete(ANY_KEY, absent));
     } catch (UnavailableException e) {
       if (!WrongShardException.isReasonOf(e)) { // that refusal is an entry, too
         throw e;

@@ -22,6 +22,7 @@ final class Together {
    * @param first selects the failure to throw; if several or none match, the failure of the
    *     earliest task wins. The other failures are added to it as suppressed exceptions
    */
+  @SuppressWarnings("ReferenceEquality")
   static void run(List<Runnable> tasks, Predicate<RuntimeException> first) {
     StackReserve.checkStep();
     if (tasks.isEmpty()) {

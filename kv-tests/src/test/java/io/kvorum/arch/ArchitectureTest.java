@@ -37,7 +37,6 @@ final class ArchitectureTest {
   @ArchTest static final ArchTests WRAPPERS = ArchTests.in(WrapperRules.class);
   @ArchTest static final ArchTests RUNTIME = ArchTests.in(RuntimeRules.class);
   @ArchTest static final ArchTests WAITS = ArchTests.in(WaitRules.class);
-  @ArchTest static final ArchTests MONITORS = ArchTests.in(MonitorRules.class);
 
   static List<String> modules() {
     try {

@@ -81,15 +81,13 @@ final class NodeRules {
         raft(product).stream()
             .filter(type -> layerOf(type).isPresent())
             .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
-            .filter(
-                use ->
-                    !use.getOriginClass()
-                        .getPackageName()
-                        .equals(use.getTargetClass().getBaseComponentType().getPackageName()))
-            .filter(
-                use ->
-                    layerOf(use.getTargetClass().getBaseComponentType()).orElse(-1)
-                        >= layerOf(use.getOriginClass()).orElseThrow())
+            .filter(use ->
+                !use.getOriginClass()
+                    .getPackageName()
+                    .equals(use.getTargetClass().getBaseComponentType().getPackageName()))
+            .filter(use ->
+                layerOf(use.getTargetClass().getBaseComponentType()).orElse(-1)
+                    >= layerOf(use.getOriginClass()).orElseThrow())
             .map(Dependency::getDescription)
             .toList();
     assertThat(upward).isEmpty();

@@ -188,10 +188,9 @@ final class RuntimeRules {
     return classes.stream()
         .filter(type -> !type.getPackageName().equals(RUNTIME))
         .flatMap(type -> type.getAccessesFromSelf().stream())
-        .filter(
-            access ->
-                Arrays.stream(Use.values())
-                    .anyMatch(use -> is(use, access) && !isExcepted(access, use)))
+        .filter(access ->
+            Arrays.stream(Use.values())
+                .anyMatch(use -> is(use, access) && !isExcepted(access, use)))
         .map(JavaAccess::getDescription)
         .toList();
   }

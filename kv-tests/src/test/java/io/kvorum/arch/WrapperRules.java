@@ -71,10 +71,8 @@ final class WrapperRules {
     return type.getName().startsWith("io.kvorum.")
         && !ALLOWED.contains(type.getName())
         && Stream.concat(Stream.of(type), type.getAllSubclasses().stream())
-            .anyMatch(
-                each ->
-                    each.isAssignableTo(ReplicatedKv.class)
-                        || each.isAssignableTo(Transaction.class));
+            .anyMatch(each ->
+                each.isAssignableTo(ReplicatedKv.class) || each.isAssignableTo(Transaction.class));
   }
 
   interface Side {}

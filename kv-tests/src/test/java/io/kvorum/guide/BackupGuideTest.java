@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.testkit.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +34,7 @@ class BackupGuideTest {
     Instant between;
     try (KvNode node = KvNode.open(folder.resolve("old"))) {
       Commit good = node.kv().put(KEY, "good".getBytes(UTF_8));
-      try (ClusterBackup unused = BackupGuide.keep(node, backups)) {
+      try (var _ = BackupGuide.keep(node, backups)) {
         await().atMost(Duration.ofSeconds(30)).until(() -> isRestorable(backups, good));
         between = Instant.now(); // the first backup is older: no earlier moment comes back
         await().until(() -> Instant.now().isAfter(between.plusMillis(5)));

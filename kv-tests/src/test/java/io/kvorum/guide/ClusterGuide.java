@@ -20,11 +20,10 @@ final class ClusterGuide {
   // guide: shutdown
   /** Pass this thread to Runtime.getRuntime().addShutdownHook. */
   static Thread shutdownHook(Runnable stopService, KvNode node) {
-    return new Thread(
-        () -> {
-          stopService.run(); // first your server, workers, feeds, mirrors and lease
-          node.close();
-        });
+    return new Thread(() -> {
+      stopService.run(); // first your server, workers, feeds, mirrors and lease
+      node.close();
+    });
   }
   // guide ends
 }

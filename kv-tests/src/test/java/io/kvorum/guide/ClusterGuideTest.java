@@ -64,19 +64,16 @@ class ClusterGuideTest {
   void theClusterFormsOnceAndTakesLostDisksBack() {
     List<CompletableFuture<KvNode>> starts =
         IntStream.range(0, 3)
-            .mapToObj(
-                n ->
-                    CompletableFuture.supplyAsync(
-                        () -> start(instance(n, "first")), task -> new Thread(task).start()))
+            .mapToObj(n ->
+                CompletableFuture.supplyAsync(
+                    () -> start(instance(n, "first")), task -> new Thread(task).start()))
             .toList();
     List<KvNode> nodes = starts.stream().map(CompletableFuture::join).toList();
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                nodes.get(0).members().values().stream().filter(ClusterGuideTest::votes).count()
-                        == 3
-                    && nodes.stream().allMatch(node -> node.ready().isYes()));
+        .until(() ->
+            nodes.get(0).members().values().stream().filter(ClusterGuideTest::votes).count() == 3
+                && nodes.stream().allMatch(node -> node.ready().isYes()));
     nodes.get(2).kv().put(KEY, KEY);
 
     // The founder comes back empty, and is its own only seed: the others call it.

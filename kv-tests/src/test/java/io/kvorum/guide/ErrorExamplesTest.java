@@ -70,10 +70,9 @@ class ErrorExamplesTest {
   }
 
   private static String write(RuntimeException error) {
-    return write(
-        () -> {
-          throw error;
-        });
+    return write(() -> {
+      throw error;
+    });
   }
 
   private static String write(Supplier<Commit> put) {
@@ -205,14 +204,12 @@ class ErrorExamplesTest {
     // javadoc: RequestOutcome
     RequestId id = RequestId.parse(text); // as OutcomeUnknownException.requestId() prints it
     RequestOutcome outcome = kv.outcomeOf(id);
-    if (outcome instanceof RequestOutcome.Committed done) {
-      return "committed at " + done.commit().timestamp();
-    } else if (outcome instanceof RequestOutcome.Refused refused) {
-      throw refused.reason();
-    } else if (outcome instanceof RequestOutcome.NeverApplied) {
-      return "write it again";
-    }
-    return "it is too late to know"; // RequestOutcome.Forgotten
+    return switch (outcome) {
+      case RequestOutcome.Committed done -> "committed at " + done.commit().timestamp();
+      case RequestOutcome.Refused refused -> throw refused.reason();
+      case RequestOutcome.NeverApplied _ -> "write it again";
+      case RequestOutcome.Forgotten _ -> "it is too late to know";
+    };
     // javadoc ends
   }
 

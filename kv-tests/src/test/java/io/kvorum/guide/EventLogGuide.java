@@ -28,16 +28,15 @@ final class EventLogGuide {
   boolean append(String stream, long expectedVersion, String data) {
     Counter version = kv.counter("version/" + stream);
     Counter offset = kv.counter("offset");
-    return kv.transact(
-        tx -> {
-          if (version.get(tx) != expectedVersion) {
-            return false;
-          }
-          events().in(tx).put(offset.get(tx) + 1, new Event(stream, expectedVersion + 1, data));
-          offset.add(tx, 1);
-          version.add(tx, 1);
-          return true;
-        });
+    return kv.transact(tx -> {
+      if (version.get(tx) != expectedVersion) {
+        return false;
+      }
+      events().in(tx).put(offset.get(tx) + 1, new Event(stream, expectedVersion + 1, data));
+      offset.add(tx, 1);
+      version.add(tx, 1);
+      return true;
+    });
   }
 
   /** Handles the next events, and stores the reader's offset. Returns how many there were. */
@@ -46,15 +45,14 @@ final class EventLogGuide {
     long last = done.get();
     // Outside the transaction: a scan to the end of the log would conflict with every append.
     var next = events().entries().from(last + 1).page(null, 100).items();
-    return kv.transact(
-        tx -> {
-          if (next.isEmpty() || done.get(tx) != last) {
-            return 0; // nothing new, or another instance of this reader was faster
-          }
-          next.forEach(entry -> handler.accept(tx, entry.getValue()));
-          done.add(tx, next.size());
-          return next.size();
-        });
+    return kv.transact(tx -> {
+      if (next.isEmpty() || done.get(tx) != last) {
+        return 0; // nothing new, or another instance of this reader was faster
+      }
+      next.forEach(entry -> handler.accept(tx, entry.getValue()));
+      done.add(tx, next.size());
+      return next.size();
+    });
   }
 
   // guide ends

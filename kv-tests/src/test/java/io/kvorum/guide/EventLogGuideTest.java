@@ -55,7 +55,7 @@ class EventLogGuideTest {
       ReplicatedKv kv = client.kv().withTimeout(Duration.ofMinutes(1));
       EventLogGuide log = new EventLogGuide(kv);
       AtomicInteger appended = new AtomicInteger();
-      List<Boolean> unused =
+      List<Boolean> _ =
           Race.of(
               WRITERS + 2,
               i -> {

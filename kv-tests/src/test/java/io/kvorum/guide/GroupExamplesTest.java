@@ -51,7 +51,7 @@ class GroupExamplesTest {
   void groupsAreOneStore(@TempDir Path folder) {
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
       KvNode node = cluster.awaitLeader();
-      String unused = node.groups().add("c", cluster.group()).awaitLeader(PATIENCE);
+      var _ = node.groups().add("c", cluster.group()).awaitLeader(PATIENCE);
       assertThat(spread(node)).extracting(KeyValue::key).containsExactly(adam, zoe);
       assertThat(node.groups().get("c").kv().get(zoe)).isEqualTo(value);
       assertThat(holder(node, zoe)).isEqualTo("c, led by " + node.id());

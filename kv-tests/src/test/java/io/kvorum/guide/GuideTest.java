@@ -31,14 +31,13 @@ class GuideTest {
     }
     assertThat(blocks).isNotEmpty();
     return blocks.stream()
-        .map(
-            block ->
-                DynamicTest.dynamicTest(
-                    block.page().getFileName() + ": " + block.source(),
-                    () -> {
-                      assertThat(block.source()).as("where this is from").isNotEmpty();
-                      assertThat(block.code()).isEqualTo(GuideSnippets.code(block.source()));
-                    }));
+        .map(block ->
+            DynamicTest.dynamicTest(
+                block.page().getFileName() + ": " + block.source(),
+                () -> {
+                  assertThat(block.source()).as("where this is from").isNotEmpty();
+                  assertThat(block.code()).isEqualTo(GuideSnippets.code(block.source()));
+                }));
   }
 
   @Test

@@ -38,15 +38,14 @@ final class LargeValuesGuide {
     KvMap<String, String> titles = kv.map("titles/", Codec.utf8(), Codec.utf8());
     byte[] draft = key(name + ".draft-" + UUID.randomUUID());
     kv.putStream(draft, content, Duration.ofHours(1));
-    kv.transact(
-        tx -> {
-          if (!tx.copy(draft, key(name))) {
-            throw new IllegalStateException("the draft has expired");
-          }
-          tx.delete(draft);
-          titles.in(tx).put(name, title);
-          return null;
-        });
+    kv.transact(tx -> {
+      if (!tx.copy(draft, key(name))) {
+        throw new IllegalStateException("the draft has expired");
+      }
+      tx.delete(draft);
+      titles.in(tx).put(name, title);
+      return null;
+    });
   }
 
   // guide ends

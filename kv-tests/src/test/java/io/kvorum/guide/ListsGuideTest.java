@@ -73,14 +73,13 @@ class ListsGuideTest {
   }
 
   boolean like(long article, String user) {
-    return kv.transact(
-        tx -> {
-          if (articles.in(tx).get(article) == null) {
-            return false; // in place of a foreign key
-          }
-          likes.in(tx).put(new Like(new LikeKey(article, user)));
-          return true;
-        });
+    return kv.transact(tx -> {
+      if (articles.in(tx).get(article) == null) {
+        return false; // in place of a foreign key
+      }
+      likes.in(tx).put(new Like(new LikeKey(article, user)));
+      return true;
+    });
   }
 
   // guide ends
@@ -174,11 +173,10 @@ class ListsGuideTest {
   void aParentWithFewChildren() {
     long id = 1;
     // guide: delete
-    kv.transact(
-        tx -> {
-          likes.in(tx).entries().under(id).removeAll();
-          return articles.in(tx).remove(id);
-        });
+    kv.transact(tx -> {
+      likes.in(tx).entries().under(id).removeAll();
+      return articles.in(tx).remove(id);
+    });
     // guide ends
     assertThatTheFirstArticleIsGone();
   }
@@ -192,11 +190,10 @@ class ListsGuideTest {
     Workers workers =
         purges.work(1, job -> likes.entries().under(job.payload().article()).removeAll());
 
-    kv.transact(
-        tx -> {
-          purges.in(tx).enqueue(new Purge(id));
-          return articles.in(tx).remove(id);
-        });
+    kv.transact(tx -> {
+      purges.in(tx).enqueue(new Purge(id));
+      return articles.in(tx).remove(id);
+    });
     // guide ends
     try (workers) {
       await().atMost(Duration.ofMinutes(1)).until(() -> purges.statistics().depth() == 0);

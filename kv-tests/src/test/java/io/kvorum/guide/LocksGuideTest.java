@@ -56,7 +56,7 @@ class LocksGuideTest {
   @Test
   void aLockForAnOrder() {
     KvMap<String, String> orders = kv.map("orders/", Codec.utf8(), Codec.utf8());
-    var unused = orders.putAll(Map.of("1", "paid", "2", "new"));
+    var _ = orders.putAll(Map.of("1", "paid", "2", "new"));
     LocksGuide.ship(lease, orders, "1");
     LocksGuide.ship(lease, orders, "2");
     assertThat(orders.getAll(List.of("1", "2")).values()).containsExactly("shipped", "new");
@@ -127,7 +127,7 @@ class LocksGuideTest {
 
   @Test
   void aBusyLock() {
-    try (HeldLock unused = lease.lock("import", LIFE)) {
+    try (var _ = lease.lock("import", LIFE)) {
       assertThat(importOnce()).isEqualTo("another process imports");
     }
     assertThat(importOnce()).startsWith("imported");
@@ -184,7 +184,7 @@ class LocksGuideTest {
         };
     kv.guardedBy(isOpen).put(key, value);
     // javadoc ends
-    var unused = kv.put(closedAt, value);
+    var _ = kv.put(closedAt, value);
     assertThatThrownBy(() -> kv.guardedBy(isOpen).delete(key)).hasMessageContaining("closed");
     assertThat(kv.get(key)).isEqualTo(value);
   }

@@ -75,7 +75,7 @@ class MapsGuideTest {
     assertThat(MapsGuide.countVisit(kv, "/")).isEqualTo(1);
     assertThat(MapsGuide.countVisit(kv, "/")).isEqualTo(2);
     assertThat(MapsGuide.isWithinLimit(kv, "ann")).isTrue();
-    long unused = kv.counter("calls/ann").add(99);
+    var _ = kv.counter("calls/ann").add(99);
     assertThat(MapsGuide.isWithinLimit(kv, "ann")).isFalse();
   }
 
@@ -151,7 +151,7 @@ class MapsGuideTest {
 
   @Test
   void racingCallersStayWithinLimits() {
-    long unused = kv.counter("calls/eve").add(99);
+    var _ = kv.counter("calls/eve").add(99);
     assertThat(Race.of(16, i -> MapsGuide.isWithinLimit(kv, "eve"))).containsOnlyOnce(true);
   }
 
@@ -196,7 +196,7 @@ class MapsGuideTest {
           }
         };
     KvMap<String, MapsGuide.User> users = MapsGuide.users(kv, json);
-    var unused = users.put("1", new MapsGuide.User("Ada", 36));
+    var _ = users.put("1", new MapsGuide.User("Ada", 36));
     assertThat(users.get("1")).isEqualTo(new MapsGuide.User("Ada", 36));
   }
 
@@ -233,20 +233,19 @@ class MapsGuideTest {
   void transactions() {
     KvMap<String, Long> accounts = kv.map("balances/", Codec.utf8(), Codec.int64());
     // javadoc: TransactionMap
-    kv.transact(
-        tx -> {
-          TransactionMap<String, Long> balances = accounts.in(tx);
-          balances.merge("ann", -50L, Long::sum);
-          balances.merge("bob", 50L, Long::sum);
-          return null;
-        });
+    kv.transact(tx -> {
+      TransactionMap<String, Long> balances = accounts.in(tx);
+      balances.merge("ann", -50L, Long::sum);
+      balances.merge("bob", 50L, Long::sum);
+      return null;
+    });
     // javadoc ends
     assertThat(accounts.stream()).containsExactly(Map.entry("ann", -50L), Map.entry("bob", 50L));
   }
 
   @Test
   void strangers() {
-    var unused = kv.put("ages/ann".getBytes(UTF_8), "old".getBytes(UTF_8));
+    var _ = kv.put("ages/ann".getBytes(UTF_8), "old".getBytes(UTF_8));
     KvMap<String, Long> ages = kv.map("ages/", Codec.utf8(), Codec.int64());
     assertThat(age(ages)).isNull();
     assertThat(ages.containsKey("ann")).isFalse();

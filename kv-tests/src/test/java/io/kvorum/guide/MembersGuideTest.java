@@ -37,11 +37,10 @@ class MembersGuideTest {
       try (KvNode second = settings("n2", secondAddress, seeds).start()) {
         await()
             .atMost(Duration.ofMinutes(1))
-            .until(
-                () -> {
-                  GroupMember joined = first.members().get("n2");
-                  return joined != null && joined.role() == VOTER;
-                });
+            .until(() -> {
+              GroupMember joined = first.members().get("n2");
+              return joined != null && joined.role() == VOTER;
+            });
         // javadoc: GroupMember
         for (GroupMember member : first.members().values()) {
           member.trouble().ifPresent(why -> System.out.println(member.id() + ": " + why));
@@ -60,7 +59,7 @@ class MembersGuideTest {
     Path dir = folder.resolve("left");
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
     try (KvNode old = KvNode.open(dir)) {
-      var unused = old.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
+      var _ = old.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
     }
     // javadoc: Recovery
     try (Recovery recovery = Recovery.open(dir)) {

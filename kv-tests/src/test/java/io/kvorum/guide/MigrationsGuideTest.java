@@ -139,16 +139,15 @@ class MigrationsGuideTest {
             Table.builder("receipts", Receipt.class, "key", String.class).open(kv);
 
         Receipt answer =
-            kv.transact(
-                tx -> {
-                  Receipt receipt = receipts.in(tx).get(key);
-                  if (receipt == null) { // the first request with this key
-                    receipt = new Receipt(key, cents);
-                    receipts.in(tx).insert(receipt, Duration.ofDays(7));
-                    kv.counter("revenue").add(tx, cents);
-                  }
-                  return receipt;
-                });
+            kv.transact(tx -> {
+              Receipt receipt = receipts.in(tx).get(key);
+              if (receipt == null) { // the first request with this key
+                receipt = new Receipt(key, cents);
+                receipts.in(tx).insert(receipt, Duration.ofDays(7));
+                kv.counter("revenue").add(tx, cents);
+              }
+              return receipt;
+            });
         // guide ends
         assertThat(answer.cents()).isEqualTo(250);
       }
@@ -190,7 +189,7 @@ class MigrationsGuideTest {
       deploy(v1, n -> next.put(new Comment(idOf(n), n, "new")));
       assertThat(next.entriesBy("by-article").map(KvEntry::getValue).stream())
           .containsExactlyElementsOf(
-              rows(old).stream().sorted(Comparator.comparing(Comment::article)).toList());
+              rows(old).stream().sorted(Comparator.comparingLong(Comment::article)).toList());
     }
   }
 
@@ -209,13 +208,12 @@ class MigrationsGuideTest {
   private void during(IntConsumer writer, Runnable work) throws Exception {
     AtomicBoolean isDone = new AtomicBoolean();
     FutureTask<?> writes =
-        new FutureTask<>(
-            () -> {
-              while (!isDone.get()) {
-                writer.accept(2 * random.nextInt(5_000));
-              }
-              return true;
-            });
+        new FutureTask<>(() -> {
+          while (!isDone.get()) {
+            writer.accept(2 * random.nextInt(5_000));
+          }
+          return true;
+        });
     new Thread(writes).start();
     try {
       work.run();

@@ -44,11 +44,10 @@ final class PlacementGuide {
 
     /** One log entry in the tenant's group. */
     void place(Order order) {
-      kv.transact(
-          tx -> {
-            orders.in(tx).insert(order);
-            return invoices.in(tx).enqueue(order);
-          });
+      kv.transact(tx -> {
+        orders.in(tx).insert(order);
+        return invoices.in(tx).enqueue(order);
+      });
     }
   }
 

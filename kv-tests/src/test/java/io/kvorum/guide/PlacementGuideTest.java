@@ -62,7 +62,7 @@ class PlacementGuideTest {
     try (KvNode node = startFirstOfThree()) {
       byte[] key = "a".getBytes(UTF_8);
       PlacementGuide.assign(node, "acme", "g1", Duration.ofMinutes(1));
-      var unused = node.kv().put(key, key);
+      var _ = node.kv().put(key, key);
       assertThat(node.kv().get(key)).isEqualTo(key);
       assertThat(node.cluster().status().groups())
           .extracting(ClusterStatus.Group::lacking)
@@ -76,23 +76,21 @@ class PlacementGuideTest {
   void allKeysOfATenantMoveToItsGroup() {
     try (KvNode node = startFirstOfThree()) {
       Map<String, String> groups = Map.of("acme", "g1", "acme2", "g2");
-      groups.forEach(
-          (name, group) -> {
-            PlacementGuide.Tenant tenant = PlacementGuide.Tenant.open(node.kv(), name);
-            tenant.place(new PlacementGuide.Order("before", 1));
-            PlacementGuide.assign(node, name, group, Duration.ofMinutes(1));
-            PlacementGuide.assign(node, name, group, Duration.ofMinutes(1));
-            tenant.place(new PlacementGuide.Order("after", 2));
-            assertThat(tenant.orders().entries().stream()).hasSize(2);
-          });
+      groups.forEach((name, group) -> {
+        PlacementGuide.Tenant tenant = PlacementGuide.Tenant.open(node.kv(), name);
+        tenant.place(new PlacementGuide.Order("before", 1));
+        PlacementGuide.assign(node, name, group, Duration.ofMinutes(1));
+        PlacementGuide.assign(node, name, group, Duration.ofMinutes(1));
+        tenant.place(new PlacementGuide.Order("after", 2));
+        assertThat(tenant.orders().entries().stream()).hasSize(2);
+      });
 
       Routes routes = node.groups().routes().orElseThrow();
       assertThat(node.kv().scan(KeyRange.all(), 1_000))
-          .map(
-              entry ->
-                  new String(entry.key(), UTF_8).split("/", -1)[0]
-                      + " in "
-                      + routes.groupOf(entry.key()))
+          .map(entry ->
+              new String(entry.key(), UTF_8).split("/", -1)[0]
+                  + " in "
+                  + routes.groupOf(entry.key()))
           .containsOnly(
               "acme.orders in g1",
               "acme.invoices in g1",

@@ -15,14 +15,13 @@ final class Race {
     CompletableFuture<Boolean> start = new CompletableFuture<>();
     List<CompletableFuture<T>> results =
         IntStream.range(0, callers)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> {
-                          start.join();
-                          return call.apply(i);
-                        },
-                        task -> new Thread(task).start()))
+            .mapToObj(i ->
+                CompletableFuture.supplyAsync(
+                    () -> {
+                      start.join();
+                      return call.apply(i);
+                    },
+                    task -> new Thread(task).start()))
             .toList();
     start.complete(true);
     return results.stream().map(CompletableFuture::join).toList();

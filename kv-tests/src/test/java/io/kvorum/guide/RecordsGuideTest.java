@@ -85,12 +85,11 @@ class RecordsGuideTest {
             .open(kv);
     guests.insertAll(List.of(new Guest("ann", "1A"), new Guest("bob", "1B")));
     // guide: exchange
-    kv.transact(
-        tx -> {
-          guests.in(tx).update("ann", old -> new Guest(old.name(), null)); // frees seat 1A
-          guests.in(tx).update("bob", old -> new Guest(old.name(), "1A")); // frees seat 1B
-          return guests.in(tx).update("ann", old -> new Guest(old.name(), "1B"));
-        });
+    kv.transact(tx -> {
+      guests.in(tx).update("ann", old -> new Guest(old.name(), null)); // frees seat 1A
+      guests.in(tx).update("bob", old -> new Guest(old.name(), "1A")); // frees seat 1B
+      return guests.in(tx).update("ann", old -> new Guest(old.name(), "1B"));
+    });
     // guide ends
     assertThat(guests.entriesBy("by-seat").map(KvEntry::getValue).stream())
         .containsExactly(new Guest("bob", "1A"), new Guest("ann", "1B"));
@@ -106,13 +105,12 @@ class RecordsGuideTest {
     List<Line> sold = List.of(new Line(1, 60), new Line(2, 40));
     long net = 100;
     // guide: sum
-    kv.transact(
-        tx -> {
-          long gross = net + net * shops.in(tx).get(7).taxPercent() / 100;
-          kv.counter("revenue/7").add(tx, gross); // instead of a field of the shop
-          lines.in(tx).insertAll(sold);
-          return gross;
-        });
+    kv.transact(tx -> {
+      long gross = net + net * shops.in(tx).get(7).taxPercent() / 100;
+      kv.counter("revenue/7").add(tx, gross); // instead of a field of the shop
+      lines.in(tx).insertAll(sold);
+      return gross;
+    });
     // guide ends
     assertThat(kv.counter("revenue/7").get()).isEqualTo(120);
   }
@@ -223,10 +221,9 @@ class RecordsGuideTest {
     try (workers) {
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  parcels.find(paid).isEmpty()
-                      && parcels.find(unpaid).orElseThrow().state() == JobState.DELAYED);
+          .until(() ->
+              parcels.find(paid).isEmpty()
+                  && parcels.find(unpaid).orElseThrow().state() == JobState.DELAYED);
     }
     assertThat(states.get("o1")).isEqualTo("shipped");
     assertThat(states.get("o2")).isNull();
@@ -264,7 +261,7 @@ class RecordsGuideTest {
     Supplier<Boolean> request = () -> kv.transact(tx -> requestRefresh(queue, tx, "home"));
     Semaphore mayEnd = new Semaphore(0);
     assertThat(request.get()).isTrue();
-    try (Workers unused =
+    try (Workers _ =
         queue.work(
             2,
             job -> {
@@ -304,7 +301,7 @@ class RecordsGuideTest {
     String id = reminders.enqueue(new Reminder("ann"), Duration.ofDays(14));
     BlockingQueue<Reminder> ran = new LinkedBlockingQueue<>();
 
-    try (Workers unused = reminders.work(1, job -> ran.add(job.payload()))) {
+    try (Workers _ = reminders.work(1, job -> ran.add(job.payload()))) {
       assertThat(reminders.find(id).orElseThrow().state()).isEqualTo(JobState.DELAYED);
       clock.advance(Duration.ofDays(14));
       assertThat(ran.poll(1, TimeUnit.MINUTES)).isEqualTo(new Reminder("ann"));

@@ -146,15 +146,14 @@ class ReplicatedExamplesTest {
     byte[] count = bytes("names");
     // javadoc: Transaction
     boolean claimed =
-        kv.transact(
-            tx -> {
-              if (tx.get(name) != null) {
-                return false; // the name is taken; this costs no log entry
-              }
-              tx.put(name, id);
-              tx.put(count, next(tx.get(count)));
-              return true;
-            });
+        kv.transact(tx -> {
+          if (tx.get(name) != null) {
+            return false; // the name is taken; this costs no log entry
+          }
+          tx.put(name, id);
+          tx.put(count, next(tx.get(count)));
+          return true;
+        });
     // javadoc ends
     assertThat(claimed).isTrue();
     assertThat(kv.get(name)).isEqualTo(id);
@@ -205,8 +204,7 @@ class ReplicatedExamplesTest {
       }
     }
     // javadoc ends
-    var unused =
-        new Timed(kv).withTimeout(Duration.ofMinutes(1)).transact(Transaction::readTimestamp);
+    var _ = new Timed(kv).withTimeout(Duration.ofMinutes(1)).transact(Transaction::readTimestamp);
     assertThat(nanos).hasSize(1);
   }
 

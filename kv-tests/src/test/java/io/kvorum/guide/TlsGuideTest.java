@@ -35,7 +35,7 @@ class TlsGuideTest {
     KvNode.builder().dataDir(data).peer("n1", address).init(); // one node is enough here
     try (KvNode node = TlsGuide.settings(data, address, folder).peer("n1", address).start()) {
       byte[] key = "k".getBytes(UTF_8);
-      var unused = node.kv().put(key, key);
+      var _ = node.kv().put(key, key);
       assertThat(node.kv().get(key)).isEqualTo(key);
       assertThat(node.statistics().certificateEnd()).isPresent();
     }

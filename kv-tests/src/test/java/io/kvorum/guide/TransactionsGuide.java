@@ -24,16 +24,15 @@ final class TransactionsGuide {
       throw new IllegalArgumentException("amount is " + amount);
     }
     KvMap<String, Long> accounts = kv.map("accounts/", Codec.utf8(), Codec.int64());
-    return kv.transact(
-        tx -> {
-          TransactionMap<String, Long> balances = accounts.in(tx);
-          if (balances.getOrDefault(from, 0L) < amount) {
-            return false; // writes nothing, so it costs no log entry
-          }
-          balances.merge(from, -amount, Math::addExact);
-          balances.merge(to, amount, Math::addExact);
-          return true;
-        });
+    return kv.transact(tx -> {
+      TransactionMap<String, Long> balances = accounts.in(tx);
+      if (balances.getOrDefault(from, 0L) < amount) {
+        return false; // writes nothing, so it costs no log entry
+      }
+      balances.merge(from, -amount, Math::addExact);
+      balances.merge(to, amount, Math::addExact);
+      return true;
+    });
   }
 
   // guide ends
@@ -45,14 +44,13 @@ final class TransactionsGuide {
   boolean book(String room, int beds, String guest) {
     KvMap<Booking, String> bookings =
         kv.map("bookings/", Codec.ofRecord(Booking.class), Codec.utf8());
-    return kv.transact(
-        tx -> {
-          if (bookings.in(tx).keys().under(room).count() >= beds) {
-            return false;
-          }
-          bookings.in(tx).put(new Booking(room, guest), "confirmed");
-          return true;
-        });
+    return kv.transact(tx -> {
+      if (bookings.in(tx).keys().under(room).count() >= beds) {
+        return false;
+      }
+      bookings.in(tx).put(new Booking(room, guest), "confirmed");
+      return true;
+    });
   }
 
   // guide ends
@@ -61,16 +59,15 @@ final class TransactionsGuide {
   /** Sells a ticket if one is left, and then passes its number to {@code mail}. */
   boolean sell(String show, long seats, Consumer<Long> mail) {
     Counter sold = kv.counter("sold/" + show);
-    return kv.transact(
-        tx -> {
-          long ticket = sold.get(tx) + 1;
-          if (ticket > seats) {
-            return false;
-          }
-          sold.add(tx, 1);
-          tx.onCommit(commit -> mail.accept(ticket));
-          return true;
-        });
+    return kv.transact(tx -> {
+      long ticket = sold.get(tx) + 1;
+      if (ticket > seats) {
+        return false;
+      }
+      sold.add(tx, 1);
+      tx.onCommit(commit -> mail.accept(ticket));
+      return true;
+    });
   }
 
   // guide ends

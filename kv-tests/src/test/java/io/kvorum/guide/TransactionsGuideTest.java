@@ -79,14 +79,13 @@ class TransactionsGuideTest {
   @KvorumTest
   void eachTicketIsMailedOnceAndAFailedMailLeavesItSold(ReplicatedKv kv) {
     TransactionsGuide guide = new TransactionsGuide(kv);
-    assertThatThrownBy(
-            () ->
-                guide.sell(
-                    "opera",
-                    4,
-                    ticket -> {
-                      throw new IllegalStateException("no mail");
-                    }))
+    assertThatThrownBy(() ->
+            guide.sell(
+                "opera",
+                4,
+                ticket -> {
+                  throw new IllegalStateException("no mail");
+                }))
         .hasMessage("no mail");
     Queue<Long> mailed = new ConcurrentLinkedQueue<>();
     assertThat(Race.of(12, i -> guide.sell("opera", 4, mailed::add))).contains(false);

@@ -93,7 +93,7 @@ final class WatchGuide {
     class Subscriber implements Flow.Subscriber<CommitEvent> {
       @Override
       public void onSubscribe(Flow.Subscription subscription) {
-        var unused = end.whenComplete((nothing, error) -> subscription.cancel());
+        var _ = end.whenComplete((nothing, error) -> subscription.cancel());
         subscription.request(Long.MAX_VALUE);
       }
 

@@ -99,7 +99,7 @@ class WatchGuideTest {
           Lease two = Lease.open(second.kv(), Duration.ofSeconds(10));
           BackgroundTask leading = WatchGuide.startIndexing(one, "one", articles(first), search)) {
         await().atMost(PATIENCE).until(() -> search.position > 0);
-        try (BackgroundTask unused = WatchGuide.startIndexing(two, "two", articles, search)) {
+        try (var _ = WatchGuide.startIndexing(two, "two", articles, search)) {
           cluster.stop(first.id());
           leading.join();
           IntStream.range(0, 10).forEach(i -> articles.put("a" + i, "text"));

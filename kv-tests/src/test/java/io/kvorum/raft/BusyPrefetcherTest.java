@@ -84,10 +84,8 @@ final class BusyPrefetcherTest {
               .thenAccept(got -> assertThat(got).containsExactly(entry(at + 1), entry(at + 2))));
       calls.add(
           kv.transactAsync(tx -> tx.getAll(List.of(key(at + 5), key(at + 6), key(at + 7))))
-              .thenAccept(
-                  got ->
-                      assertThat(got)
-                          .containsExactly(entry(at + 5), entry(at + 6), entry(at + 7))));
+              .thenAccept(got ->
+                  assertThat(got).containsExactly(entry(at + 5), entry(at + 6), entry(at + 7))));
     }
     assertThat(CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)))
         .succeedsWithin(Duration.ofSeconds(30));

@@ -43,7 +43,7 @@ final class CommitDuringMoveTest {
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
       KvGroups groups = cluster.awaitLeader().groups();
       for (String group : List.of("a", "b")) {
-        var unused = groups.add(group, cluster.group()).awaitLeader(BOUND);
+        var _ = groups.add(group, cluster.group()).awaitLeader(BOUND);
       }
       groups.route(Routes.all("a").from("x".getBytes(UTF_8), "b"));
       Replica source = groups.get("a").replica();

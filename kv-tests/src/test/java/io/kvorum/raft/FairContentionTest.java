@@ -88,10 +88,8 @@ final class FairContentionTest {
     }
     await()
         .atMost(BOUND)
-        .until(
-            () ->
-                replicas("a", "z")
-                    .allMatch(replica -> replica.level().has(Request.PRIORITY_LEVEL)));
+        .until(() ->
+            replicas("a", "z").allMatch(replica -> replica.level().has(Request.PRIORITY_LEVEL)));
     cluster.awaitLeader().groups().route(Routes.all("a").from(bytes("z"), "z"));
   }
 
@@ -119,16 +117,15 @@ final class FairContentionTest {
     List<Boolean> rivalsWon = new ArrayList<>();
     seen.clear();
 
-    boolean unused =
+    boolean _ =
         kv(1)
-            .transact(
-                tx -> {
-                  boolean areEqual = Arrays.equals(tx.get(a), tx.get(z));
-                  tx.put(a, VALUE);
-                  tx.put(z, VALUE);
-                  rivalsWon.add(rivalWrites(rivalsWon.size() % 2 == 0 ? "a" : "z"));
-                  return areEqual;
-                });
+            .transact(tx -> {
+              boolean areEqual = Arrays.equals(tx.get(a), tx.get(z));
+              tx.put(a, VALUE);
+              tx.put(z, VALUE);
+              rivalsWon.add(rivalWrites(rivalsWon.size() % 2 == 0 ? "a" : "z"));
+              return areEqual;
+            });
 
     assertThat(rivalsWon).contains(true).endsWith(false);
     assertThat(prepares().map(prepare -> prepare.transaction().priority().since()).distinct())
@@ -142,17 +139,15 @@ final class FairContentionTest {
     AtomicInteger runs = new AtomicInteger();
     seen.clear();
 
-    assertThatThrownBy(
-            () ->
-                kv(1)
-                    .transact(
-                        tx -> {
-                          tx.put(a, tx.get(z) == null ? VALUE : z);
-                          if (runs.incrementAndGet() > MANY_RUNS) {
-                            throw new IllegalStateException("starved");
-                          }
-                          return rivalWrites("z");
-                        }))
+    assertThatThrownBy(() ->
+            kv(1)
+                .transact(tx -> {
+                  tx.put(a, tx.get(z) == null ? VALUE : z);
+                  if (runs.incrementAndGet() > MANY_RUNS) {
+                    throw new IllegalStateException("starved");
+                  }
+                  return rivalWrites("z");
+                }))
         .hasMessage("starved");
 
     long since = prepares().findFirst().orElseThrow().transaction().priority().since();
@@ -202,13 +197,11 @@ final class FairContentionTest {
 
   @Test
   void neitherIsATransactionInOneGroup() {
-    besideReaders(
-        kv ->
-            kv.transact(
-                tx -> {
-                  tx.put(z, VALUE);
-                  return true;
-                }));
+    besideReaders(kv ->
+        kv.transact(tx -> {
+          tx.put(z, VALUE);
+          return true;
+        }));
   }
 
   @Test
@@ -225,7 +218,7 @@ final class FairContentionTest {
     do {
       TransactionId next = readerId();
       outcome = read(next);
-      Outcome unused = carryOut("z", new Request.Abort(holder));
+      var _ = carryOut("z", new Request.Abort(holder));
       holder = next;
     } while (outcome instanceof Outcome.Prepared && !writer.isDone());
 
@@ -246,13 +239,12 @@ final class FairContentionTest {
   @Test
   void aPartThatReadsNothingHasNoConflict() {
     seen.clear();
-    boolean unused =
+    boolean _ =
         kv(1)
-            .transact(
-                tx -> {
-                  tx.put(a, tx.get(z) == null ? VALUE : z);
-                  return rivalWrites("a");
-                });
+            .transact(tx -> {
+              tx.put(a, tx.get(z) == null ? VALUE : z);
+              return rivalWrites("a");
+            });
 
     assertThat(prepares())
         .anyMatch(Request.Prepare::isBlind)
@@ -268,14 +260,13 @@ final class FairContentionTest {
     await()
         .atMost(BOUND)
         .pollDelay(Duration.ZERO)
-        .until(
-            () -> {
-              IntStream.range(0, 12)
-                  .mapToObj(i -> inThread(() -> count(kv(i % 3), counted)))
-                  .toList()
-                  .forEach(CompletableFuture::join);
-              return prepares().anyMatch(prepare -> !prepare.transaction().assumed().isEmpty());
-            });
+        .until(() -> {
+          IntStream.range(0, 12)
+              .mapToObj(i -> inThread(() -> count(kv(i % 3), counted)))
+              .toList()
+              .forEach(CompletableFuture::join);
+          return prepares().anyMatch(prepare -> !prepare.transaction().assumed().isEmpty());
+        });
 
     assertThat(counter(kv(0), "a").get("n")).isEqualTo(counted.get());
     assertThat(counter(kv(0), "z").get("n")).isEqualTo(counted.get());
@@ -284,11 +275,10 @@ final class FairContentionTest {
   private static void count(ReplicatedKv kv, AtomicInteger counted) {
     for (int i = 0; i < 4; i++) {
       boolean wereEqual =
-          kv.transact(
-              tx ->
-                  Objects.equals(
-                      counter(kv, "a").in(tx).merge("n", 1L, Long::sum),
-                      counter(kv, "z").in(tx).merge("n", 1L, Long::sum)));
+          kv.transact(tx ->
+              Objects.equals(
+                  counter(kv, "a").in(tx).merge("n", 1L, Long::sum),
+                  counter(kv, "z").in(tx).merge("n", 1L, Long::sum)));
       assertThat(wereEqual).isTrue();
       counted.incrementAndGet();
     }
@@ -305,12 +295,11 @@ final class FairContentionTest {
   void theCoordinatorDecidesWithItsOnlyRequestAndMayForgetLater() {
     await()
         .atMost(BOUND)
-        .until(
-            () -> {
-              seen.clear();
-              Commit unused = kv(0).write(pair());
-              return prepares().count() == 2 && prepares().anyMatch(Request.Prepare::decides);
-            });
+        .until(() -> {
+          seen.clear();
+          var _ = kv(0).write(pair());
+          return prepares().count() == 2 && prepares().anyMatch(Request.Prepare::decides);
+        });
     Request.Prepare decision = prepares().filter(Request.Prepare::decides).findAny().orElseThrow();
 
     assertThat(seen)
@@ -321,13 +310,11 @@ final class FairContentionTest {
         .isLessThan(LogTime.after(newest("a"), 10_000));
     await()
         .atMost(BOUND)
-        .until(
-            () ->
-                seen.stream()
-                    .anyMatch(
-                        request ->
-                            request instanceof Request.Settled settled
-                                && settled.ids().contains(decision.id())));
+        .until(() ->
+            seen.stream()
+                .anyMatch(request ->
+                    request instanceof Request.Settled settled
+                        && settled.ids().contains(decision.id())));
   }
 
   @Test
@@ -353,13 +340,13 @@ final class FairContentionTest {
               freshKeys();
               commits = new CompletableFuture<>();
               try {
-                Commit unused = kv(0).withTimeout(timeout).write(pair());
+                var _ = kv(0).withTimeout(timeout).write(pair());
               } finally {
                 commits.complete(true);
               }
             },
             thrown -> String.valueOf(thrown.getCause()).contains("is decided"));
-    Commit unused = kv(0).put(bytes("a/later"), VALUE); // acknowledges all that is not in doubt
+    var _ = kv(0).put(bytes("a/later"), VALUE); // acknowledges all that is not in doubt
 
     assertThat(kv(0).outcomeOf(((OutcomeUnknownException) end).requestId().orElseThrow()))
         .isInstanceOf(RequestOutcome.Committed.class);

@@ -42,13 +42,12 @@ final class LostSchemaWriteTest {
       tail.appended(next + 10, Commands.of(lost));
 
       List<Boolean> sawIt = new ArrayList<>();
-      kv.transact(
-          tx -> {
-            sawIt.add(new String(requireNonNull(tx.get(key)), UTF_8).contains("formerIds"));
-            table.in(tx).put(new Row(1));
-            tail.carriedOut(next, List.of(lost), List.of(new Outcome.Fenced()));
-            return null;
-          });
+      kv.transact(tx -> {
+        sawIt.add(new String(requireNonNull(tx.get(key)), UTF_8).contains("formerIds"));
+        table.in(tx).put(new Row(1));
+        tail.carriedOut(next, List.of(lost), List.of(new Outcome.Fenced()));
+        return null;
+      });
 
       assertThat(sawIt).containsExactly(true, false);
       assertThat(table.get(1)).isEqualTo(new Row(1));

@@ -28,7 +28,7 @@ public final class SimulatedStart {
 
   /** Puts a node with this host's clock and threads on another environment. */
   public static void runOn(KvNode.Builder node, Environment environment) {
-    var unused = ((NodeBuilder) node).simulated(Scheduler.SYSTEM, environment);
+    var _ = ((NodeBuilder) node).simulated(Scheduler.SYSTEM, environment);
   }
 
   public static KvorumClient.Builder client(Scheduler scheduler, Network network) {

@@ -90,9 +90,8 @@ class DocumentsTest {
   @Test
   void everyTestThatTheNotesForMaintainersNameExists() throws IOException {
     List<Path> notes = new ArrayList<>(pages(ROOT));
-    notes.removeIf(
-        page ->
-            page.startsWith(ROOT.resolve("docs")) && !page.startsWith(ROOT.resolve("docs/design")));
+    notes.removeIf(page ->
+        page.startsWith(ROOT.resolve("docs")) && !page.startsWith(ROOT.resolve("docs/design")));
     notes.remove(ROOT.resolve("CHANGELOG.md"));
     notes.addAll(sources().get("package-info"));
     assertThat(notes)

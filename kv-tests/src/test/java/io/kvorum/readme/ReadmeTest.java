@@ -124,7 +124,7 @@ class ReadmeTest {
     private Messages() {}
 
     public static void main(String[] args) {
-      KvNode.Builder unused = KvNode.builder();
+      var _ = KvNode.builder();
       for (String name : List.of("server", "grpc.server.GrpcLogAppender")) {
         LoggerFactory.getLogger("org.apache.ratis." + name).info("detail");
         LoggerFactory.getLogger("org.apache.ratis." + name).warn("warning");

@@ -95,7 +95,7 @@ public final class Specimens {
       ExecutorService pool = Executors.newFixedThreadPool(2);
       for (int i = 0; i < 20; i++) {
         CompletableFuture<Long> timed = new CompletableFuture<>();
-        Future<?> unused =
+        Future<?> _ =
             TIMER.schedule(
                 () -> CACHED.execute(() -> timed.complete(System.nanoTime())), i, MILLISECONDS);
         kernel.note("at " + timed.completeOnTimeout(0L, 15, MILLISECONDS).get(1, SECONDS));
@@ -190,7 +190,7 @@ public final class Specimens {
       List<String> ran = new ArrayList<>();
       process.pause();
       process.later(MILLI, () -> ran.add("task"));
-      CompletableFuture<Boolean> unused = process.spawn("thread", () -> ran.add("thread"));
+      CompletableFuture<Boolean> _ = process.spawn("thread", () -> ran.add("thread"));
       kernel.sleep(60_000 * MILLI);
       assertThat(ran).isEmpty();
       process.resume();
@@ -201,14 +201,13 @@ public final class Specimens {
     private static void threadsAreSimulated(Kernel kernel) throws InterruptedException {
       List<String> ends = new ArrayList<>();
       Thread sleeper =
-          new Thread(
-              () -> {
-                try {
-                  Thread.sleep(600_000);
-                } catch (InterruptedException e) {
-                  ends.add("interrupted in " + SimProcess.current());
-                }
-              });
+          new Thread(() -> {
+            try {
+              Thread.sleep(600_000);
+            } catch (InterruptedException e) {
+              ends.add("interrupted in " + SimProcess.current());
+            }
+          });
       sleeper.start();
       long before = kernel.nanos();
       sleeper.join(300_000);
@@ -248,7 +247,7 @@ public final class Specimens {
       Account account = new Account();
       Callable<Integer> deposits =
           () -> {
-            IntStream.range(0, 100).forEach(unused -> account.deposit());
+            IntStream.range(0, 100).forEach(_ -> account.deposit());
             return 0;
           };
       SimProcess bank = kernel.process("bank");
@@ -270,7 +269,7 @@ public final class Specimens {
           scheduler.every(MILLI, () -> {});
           Object left = new Object();
           Object right = new Object();
-          CompletableFuture<?> unused = process.spawn("other", () -> lockBoth(right, left));
+          CompletableFuture<?> _ = process.spawn("other", () -> lockBoth(right, left));
           lockBoth(left, right);
         }
         case 2 -> spin(scheduler);

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
-import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
@@ -116,7 +115,7 @@ class TestClockTest {
     KvNode dying = cluster.awaitLeader();
     dying.kv().put(KEY, KEY, LIFE);
     try (Lease ofDead = Lease.open(dying.kv(), LIFE)) {
-      HeldLock unused = ofDead.lock("job", Duration.ofMinutes(1));
+      var _ = ofDead.lock("job", Duration.ofMinutes(1));
       cluster.stop(dying.id());
 
       clock.advance(LIFE);
@@ -222,11 +221,10 @@ class TestClockTest {
       cluster.restart(removed.id());
       await()
           .atMost(patience)
-          .untilAsserted(
-              () ->
-                  assertThat(other.members().values())
-                      .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
-                      .hasSize(3));
+          .untilAsserted(() ->
+              assertThat(other.members().values())
+                  .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
+                  .hasSize(3));
     }
   }
 
@@ -280,7 +278,7 @@ class TestClockTest {
   void aStepWithoutAMajorityLengthensTheOutage() {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, builder -> {})) {
       byte[] key = {1};
-      Commit unused = group.kv().put(key, key, Duration.ofHours(1));
+      var _ = group.kv().put(key, key, Duration.ofHours(1));
       String id = group.node().id();
       group.cluster().stop(id);
       group.clock().advance(Duration.ofHours(2));

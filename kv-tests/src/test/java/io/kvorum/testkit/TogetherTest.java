@@ -34,6 +34,7 @@ final class TogetherTest {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality")
   void theFailureThatIsAskedForIsThrownAndTheOthersGoWithIt() {
     RuntimeException other = new IllegalStateException("other");
     RuntimeException wanted = new UnsupportedOperationException("wanted");

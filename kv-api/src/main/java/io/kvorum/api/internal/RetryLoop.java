@@ -67,13 +67,12 @@ public final class RetryLoop implements BackgroundTask {
     while (isRunning()) {
       long pause = pauseMillis;
       Throwable thrown =
-          ApplicationCode.failureOf(
-              () -> {
-                sleep(TimeUnit.MILLISECONDS.toNanos(pause));
-                if (isRunning()) {
-                  attempt.run(this);
-                }
-              });
+          ApplicationCode.failureOf(() -> {
+            sleep(TimeUnit.MILLISECONDS.toNanos(pause));
+            if (isRunning()) {
+              attempt.run(this);
+            }
+          });
       pauseMillis = 0;
       if (thrown != null && isRunning()) {
         failure = thrown;
@@ -81,7 +80,7 @@ public final class RetryLoop implements BackgroundTask {
         ApplicationCode.warn(
             LOG, thread.getName() + " failed; retrying in " + pauseMillis + " ms", thrown);
       }
-      boolean unused = Thread.interrupted(); // it was meant for the attempt that has ended
+      var _ = Thread.interrupted(); // it was meant for the attempt that has ended
     }
   }
 
@@ -97,7 +96,7 @@ public final class RetryLoop implements BackgroundTask {
           "join() was called from the task's own thread: a background task cannot wait for"
               + " itself to finish");
     }
-    boolean unused = Blocking.join(thread, Long.MAX_VALUE);
+    var _ = Blocking.join(thread, Long.MAX_VALUE);
   }
 
   @Override

@@ -255,11 +255,10 @@ public final class StepLoop {
    * result, so all steps would stay on the heap.
    */
   private void noteCommit(Transaction tx, AtomicBoolean isCommitted) {
-    tx.onCommit(
-        commit -> {
-          isCommitted.set(true);
-          lastCommitTs = commit.timestamp();
-        });
+    tx.onCommit(commit -> {
+      isCommitted.set(true);
+      lastCommitTs = commit.timestamp();
+    });
   }
 
   private void shrink(int failedItems) {

@@ -49,7 +49,7 @@ final class AnnouncedKey extends Entry {
 
   void start() {
     predecessor = newest.put(key(), this);
-    var unused = left.thenRun(() -> renewer.run(this::forget));
+    var _ = left.thenRun(() -> renewer.run(this::forget));
     if (predecessor == null) {
       renewer.send(this);
     } else { // in the order of the calls
@@ -113,7 +113,7 @@ final class AnnouncedKey extends Entry {
   }
 
   private void giveUp(RuntimeException why) {
-    var unused = left.thenRun(() -> written.completeExceptionally(why));
+    var _ = left.thenRun(() -> written.completeExceptionally(why));
     renewer.leave(this);
   }
 
@@ -152,7 +152,7 @@ final class AnnouncedKey extends Entry {
       List<AnnouncedKey> some = due.subList(from, Math.min(due.size(), from + CHECKED_AT_ONCE));
       some.forEach(one -> one.isChecking = true);
       List<byte[]> keys = some.stream().map(one -> one.bytes.key()).toList();
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           LeaseRenewer.caught(() -> renewer.kv.transactAsync(tx -> tx.getAll(keys)))
               .whenComplete((found, error) -> renewer.run(() -> checked(some, found)));
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.function.Function;
 
@@ -17,7 +16,7 @@ import java.util.function.Function;
 public final class Announcement<V> implements AutoCloseable {
 
   private final Function<V, AnnouncedKey> announcer;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private AnnouncedKey entry;
@@ -35,7 +34,7 @@ public final class Announcement<V> implements AutoCloseable {
    * @throws IllegalStateException if this announcement or its lease is closed
    */
   public void update(V value) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (isClosed) {
         throw new IllegalStateException("the announcement is closed");
       }
@@ -50,7 +49,7 @@ public final class Announcement<V> implements AutoCloseable {
    */
   @Override
   public void close() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       StackReserve.check();
       isClosed = true;
       AnnouncedKey last = entry;

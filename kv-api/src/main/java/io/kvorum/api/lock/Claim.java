@@ -103,13 +103,12 @@ final class Claim extends Entry {
       renewer.handovers.add(id, granted -> renewer.run(() -> handedOver(granted)));
       alarm = renewer.later(request.longestWait().toNanos(), this::waitIsOver);
     }
-    var unused =
-        result.whenComplete(
-            (held, why) -> {
-              if (why != null) {
-                renewer.run(this::giveBack);
-              }
-            });
+    var _ =
+        result.whenComplete((held, why) -> {
+          if (why != null) {
+            renewer.run(this::giveBack);
+          }
+        });
     renewer.send(this);
   }
 
@@ -180,12 +179,11 @@ final class Claim extends Entry {
       HeldLock held = new HeldLock(this, answer.seat(), answer.timestamp(), validity);
       lock = held;
       stopWaiting();
-      answers.execute(
-          () -> {
-            if (!result.complete(held)) {
-              renewer.run(this::giveBack);
-            }
-          });
+      answers.execute(() -> {
+        if (!result.complete(held)) {
+          renewer.run(this::giveBack);
+        }
+      });
     }
   }
 
@@ -297,7 +295,7 @@ final class Claim extends Entry {
   /* The caller gets the error once nothing is left of the claim. */
   private void giveUp(RuntimeException why) {
     if (!isLeaving) {
-      var unused = left.thenRun(() -> fail(why));
+      var _ = left.thenRun(() -> fail(why));
       giveBack();
     }
   }
@@ -308,7 +306,7 @@ final class Claim extends Entry {
         why instanceof LockBusyException && request.purpose() != Purpose.TRY
             ? busyWithHolders().exceptionally(unread -> why)
             : CompletableFuture.completedFuture(why);
-    var unused = told.thenAcceptAsync(result::completeExceptionally, answers);
+    var _ = told.thenAcceptAsync(result::completeExceptionally, answers);
   }
 
   private CompletableFuture<RuntimeException> busyWithHolders() {
@@ -359,7 +357,7 @@ final class Claim extends Entry {
     if (lock == null) {
       giveUp(new UnavailableException("the lease was closed", null));
     } else {
-      boolean unused = lock.lose(); // before the commit that releases the lock
+      var _ = lock.lose(); // before the commit that releases the lock
       giveBack();
     }
   }

@@ -98,16 +98,15 @@ public final class HeldLock implements Guard, AutoCloseable {
    * an answer in ten seconds, or if the store is closed, the lock is lost.
    */
   public boolean isHeld() {
-    return Blocking.despiteInterrupts(
-        () -> {
-          for (int polls = 0; isInDoubt(); polls++) {
-            claim.renewer.renewIfDue();
-            TimeUnit.NANOSECONDS.sleep(POLLS.nanos(polls)); // the validity does not know its locks
-          }
-          synchronized (this) {
-            return state == State.HELD;
-          }
-        });
+    return Blocking.despiteInterrupts(() -> {
+      for (int polls = 0; isInDoubt(); polls++) {
+        claim.renewer.renewIfDue();
+        TimeUnit.NANOSECONDS.sleep(POLLS.nanos(polls)); // the validity does not know its locks
+      }
+      synchronized (this) {
+        return state == State.HELD;
+      }
+    });
   }
 
   private synchronized boolean isInDoubt() {

@@ -244,7 +244,7 @@ public final class Lease implements AutoCloseable {
       throw new InvalidArgumentException(
           "permits is " + request.permits() + "; it must be between 1 and " + MOST_PERMITS);
     }
-    Duration unused = checked(request.longestWait(), "wait");
+    var _ = checked(request.longestWait(), "wait");
     Claim claim = new Claim(renewer, request, answers);
     checkClaim("lock", request.lock(), request.holder(), claim.id);
     renewer.add(claim, claim::start);

@@ -114,7 +114,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     this.transactions = new TransactionChannel(this, kv, log);
     this.announcementsChecked = now();
     skipped.add(this);
-    var unused = later(tickNanos, this::tick);
+    var _ = later(tickNanos, this::tick);
   }
 
   // ---- any thread ----------------------------------------------------------------------------
@@ -180,7 +180,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
 
   /** Runs a task on the lease's thread, unless the lease has ended. */
   void run(Runnable task) {
-    var unused = later(0, task);
+    var _ = later(0, task);
   }
 
   /** As {@link #run}, after a delay; returns null if the lease has ended. */
@@ -308,7 +308,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
       entry.left.complete(null);
     }
     long backoff = BACKOFF.nanos(entry.failures++);
-    var unused = later(Math.min(backoff, tickNanos), () -> again(entry));
+    var _ = later(Math.min(backoff, tickNanos), () -> again(entry));
   }
 
   /** Sends the entry's step once more. */
@@ -360,7 +360,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   // ---- time ----------------------------------------------------------------------------------
 
   private void tick() {
-    var unused = later(tickNanos, this::tick);
+    var _ = later(tickNanos, this::tick);
     look(now());
   }
 
@@ -377,9 +377,8 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   @Override
   public CompletableFuture<Void> renewNow() {
     CompletableFuture<Void> settled = new CompletableFuture<>();
-    run(
-        () ->
-            settle(now().plusNanos(timeToLive.toNanos()), settled)); // by then every renewal is due
+    run(() ->
+        settle(now().plusNanos(timeToLive.toNanos()), settled)); // by then every renewal is due
     return settled.applyToEither(closed, nothing -> null);
   }
 
@@ -389,7 +388,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
         groups.values().stream().anyMatch(LogChannel::isUnderWay)
             || entries.values().stream().anyMatch(entry -> entry.isSending);
     if (isBusy && !hasStopped()) {
-      var unused = later(BACKOFF.nanos(0), () -> settle(now(), settled));
+      var _ = later(BACKOFF.nanos(0), () -> settle(now(), settled));
     } else {
       settled.complete(null);
     }
@@ -480,13 +479,11 @@ final class LeaseRenewer implements SkippedTime.Renewer {
 
   /* One report for all locks that one task has lost. */
   private void reportLosses() {
-    losses.forEach(
-        (loss, locks) -> {
-          String more = locks.size() == 1 ? "" : " and " + (locks.size() - 1) + " more";
-          String cause =
-              loss == Loss.REVOKED || trouble == null ? "" : "; last failure: " + trouble;
-          log.lost(loss, "lock \"" + locks.get(0) + "\"" + more + cause);
-        });
+    losses.forEach((loss, locks) -> {
+      String more = locks.size() == 1 ? "" : " and " + (locks.size() - 1) + " more";
+      String cause = loss == Loss.REVOKED || trouble == null ? "" : "; last failure: " + trouble;
+      log.lost(loss, "lock \"" + locks.get(0) + "\"" + more + cause);
+    });
     losses.clear();
   }
 
@@ -513,13 +510,12 @@ final class LeaseRenewer implements SkippedTime.Renewer {
 
   /* Guarded announcements go first: one of the locks may be their guard. */
   private void closeEntries() {
-    var unused =
+    var _ =
         closeAll(entries.values().stream().filter(entry -> entry.guard() != null).toList())
-            .thenCompose(
-                nothing -> {
-                  isEnding = true;
-                  return closeAll(List.copyOf(entries.values()));
-                })
+            .thenCompose(nothing -> {
+              isEnding = true;
+              return closeAll(List.copyOf(entries.values()));
+            })
             .thenRun(() -> run(this::stop));
   }
 

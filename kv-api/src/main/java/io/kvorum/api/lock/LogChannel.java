@@ -87,7 +87,7 @@ final class LogChannel implements Channel {
     if (acknowledged != 0 && renewer.entriesOf(this).isEmpty()) {
       LeaseBatch end = batch(List.of(), true);
       beginAnew();
-      CompletableFuture<?> unused = LeaseRenewer.caught(() -> log.submit(group, end, timeout));
+      CompletableFuture<?> _ = LeaseRenewer.caught(() -> log.submit(group, end, timeout));
     }
   }
 
@@ -123,7 +123,7 @@ final class LogChannel implements Channel {
     wantsRenewal = false;
     addsNothing = false;
     entries.addAll(ending);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         LeaseRenewer.caught(() -> log.submit(group, batch, timeout))
             .whenComplete(
                 (reply, error) -> renewer.run(() -> ended(batch, entries, sent, reply, error)));
@@ -158,16 +158,17 @@ final class LogChannel implements Channel {
   }
 
   private static long bytesOf(LeaseStep step) {
-    if (step instanceof LeaseStep.Announce announce) {
-      return (long) announce.key().length + announce.value().length;
-    } else if (step instanceof LeaseStep.Withdraw withdraw) {
-      return (long) withdraw.key().length + withdraw.value().length;
-    } else if (step instanceof LeaseStep.Acquire acquire) {
-      return 3L * (acquire.lock().length() + acquire.holder().length());
-    }
-    return 3L
-        * (step instanceof LeaseStep.Keep keep ? keep.lock() : ((LeaseStep.Release) step).lock())
-            .length();
+    return switch (step) {
+      case LeaseStep.Announce announce -> (long) announce.key().length + announce.value().length;
+      case LeaseStep.Withdraw withdraw -> (long) withdraw.key().length + withdraw.value().length;
+      case LeaseStep.Acquire acquire -> 3L * (acquire.lock().length() + acquire.holder().length());
+      default ->
+          3L
+              * (step instanceof LeaseStep.Keep keep
+                      ? keep.lock()
+                      : ((LeaseStep.Release) step).lock())
+                  .length();
+    };
   }
 
   private void ended(
@@ -239,7 +240,7 @@ final class LogChannel implements Channel {
         entries.get(i).detached(false);
       }
     }
-    Validity unused = validity.renewed(sent, renewer.timeToLive, reply.commitTs());
+    var _ = validity.renewed(sent, renewer.timeToLive, reply.commitTs());
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
       if (i < batch.steps().size()) {

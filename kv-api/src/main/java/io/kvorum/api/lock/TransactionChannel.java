@@ -132,44 +132,37 @@ final class TransactionChannel implements Channel {
     AtomicReference<HostTime> begun = new AtomicReference<>();
     AtomicLong commitTs = new AtomicLong();
     AtomicReference<List<StepResult>> lastRun = new AtomicReference<>(List.of());
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         LeaseRenewer.caught(() -> timeOfQueue(store, steps.get(0)))
-            .thenCompose(
-                queueTs ->
-                    AsyncCall.answerOf(
-                        store.transactAsync(
-                            tx -> {
-                              begun.set(renewer.now());
-                              tx.onCommit(commit -> commitTs.set(commit.timestamp()));
-                              List<StepResult> results = new ArrayList<>();
-                              for (int i = 0; i < steps.size(); i++) {
-                                results.add(
-                                    carryOut(tx, steps.get(i), entries.get(i).guard(), queueTs));
-                              }
-                              lastRun.set(results);
-                              return results;
-                            })))
+            .thenCompose(queueTs ->
+                AsyncCall.answerOf(
+                    store.transactAsync(tx -> {
+                      begun.set(renewer.now());
+                      tx.onCommit(commit -> commitTs.set(commit.timestamp()));
+                      List<StepResult> results = new ArrayList<>();
+                      for (int i = 0; i < steps.size(); i++) {
+                        results.add(carryOut(tx, steps.get(i), entries.get(i).guard(), queueTs));
+                      }
+                      lastRun.set(results);
+                      return results;
+                    })))
             .exceptionallyCompose(error -> fenced(store, LeaseRenewer.cause(error)))
-            .whenComplete(
-                (results, error) ->
-                    renewer.run(
-                        () -> {
-                          freePlace.run();
-                          if (results == null) {
-                            failed(
-                                entries,
-                                Objects.requireNonNull(lastRun.get()),
-                                LeaseRenewer.cause(error));
-                          } else {
-                            answered(
-                                entries,
-                                steps,
-                                results,
-                                Objects.requireNonNull(begun.get()),
-                                commitTs.get());
-                          }
-                          send();
-                        }));
+            .whenComplete((results, error) ->
+                renewer.run(() -> {
+                  freePlace.run();
+                  if (results == null) {
+                    failed(
+                        entries, Objects.requireNonNull(lastRun.get()), LeaseRenewer.cause(error));
+                  } else {
+                    answered(
+                        entries,
+                        steps,
+                        results,
+                        Objects.requireNonNull(begun.get()),
+                        commitTs.get());
+                  }
+                  send();
+                }));
   }
 
   /* After this call, a commit in doubt is in the store, or never will be. */
@@ -178,10 +171,9 @@ final class TransactionChannel implements Channel {
         why instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()
             ? LeaseRenewer.caught(() -> store.outcomeOfAsync(unknown.requestId().get()))
             : CompletableFuture.completedFuture(null);
-    return settled.handle(
-        (outcome, error) -> {
-          throw why;
-        });
+    return settled.handle((outcome, error) -> {
+      throw why;
+    });
   }
 
   private void failed(List<Entry> entries, List<StepResult> lastRun, RuntimeException why) {

@@ -89,7 +89,7 @@ class StepLoopTest {
   }
 
   private WeakReference<int[]> commitCapturing(int[] earlierResult) {
-    int unused = loop.commit((tx, step) -> earlierResult[0]);
+    int _ = loop.commit((tx, step) -> earlierResult[0]);
     return new WeakReference<>(earlierResult);
   }
 
@@ -103,14 +103,13 @@ class StepLoopTest {
   @Test
   void aStepThatAdmitsItemsSinglyEndsInItsTime() {
     int admitted =
-        loop.commit(
-            (tx, step) -> {
-              int count = 0;
-              for (; step.admit(); count++) {
-                now += SECOND / 4;
-              }
-              return count;
-            });
+        loop.commit((tx, step) -> {
+          int count = 0;
+          for (; step.admit(); count++) {
+            now += SECOND / 4;
+          }
+          return count;
+        });
     assertThat(admitted).isEqualTo(5);
   }
 
@@ -195,22 +194,20 @@ class StepLoopTest {
   void anOutcomeThatCannotBeAskedForStaysUnknown() {
     RuntimeException unknown = new OutcomeUnknownException("lost", new RequestId(1, 2), null);
     failCommit(unknown, 0);
-    outcomes.add(
-        () -> {
-          now += 10 * SECOND;
-          throw new UnavailableException("no leader", null);
-        });
+    outcomes.add(() -> {
+      now += 10 * SECOND;
+      throw new UnavailableException("no leader", null);
+    });
     assertThatThrownBy(() -> run(3)).isSameAs(unknown);
     assertThat(runs).containsExactly(3);
   }
 
   @Test
   void theFailureOfAListenerRepeatsNothing() {
-    commits.add(
-        () -> {
-          listener.accept(COMMIT);
-          throw overloaded;
-        });
+    commits.add(() -> {
+      listener.accept(COMMIT);
+      throw overloaded;
+    });
     assertThatThrownBy(() -> run(3)).isSameAs(overloaded);
     assertThat(runs).containsExactly(3);
   }
@@ -226,11 +223,10 @@ class StepLoopTest {
   @Test
   void aReadIsRepeated() {
     int[] reads = {0};
-    loop.read(
-        () -> {
-          failIf(++reads[0] < 3, overloaded);
-          return true;
-        });
+    loop.read(() -> {
+      failIf(++reads[0] < 3, overloaded);
+      return true;
+    });
     assertThat(reads[0]).isEqualTo(3);
   }
 
@@ -243,13 +239,12 @@ class StepLoopTest {
     for (int done = 0; done < until; ) {
       List<Integer> rest = all.subList(done, items);
       int size =
-          loop.commit(
-              (tx, step) -> {
-                List<Integer> admitted = step.admit(rest, item -> bytesOfItem);
-                runs.add(admitted.size());
-                admitted.forEach(work::accept);
-                return admitted.size();
-              });
+          loop.commit((tx, step) -> {
+            List<Integer> admitted = step.admit(rest, item -> bytesOfItem);
+            runs.add(admitted.size());
+            admitted.forEach(work::accept);
+            return admitted.size();
+          });
       steps.add(size);
       done += size;
     }
@@ -280,11 +275,10 @@ class StepLoopTest {
   }
 
   private void failCommit(RuntimeException failure, int afterSeconds) {
-    commits.add(
-        () -> {
-          now += afterSeconds * SECOND;
-          throw failure;
-        });
+    commits.add(() -> {
+      now += afterSeconds * SECOND;
+      throw failure;
+    });
   }
 
   private static void failIf(boolean condition, RuntimeException failure) {

@@ -95,8 +95,7 @@ record ApplyResult(String name, Score sync, Score nosync, Score nowal) {
         .map(RunResult::getPrimaryResult)
         .map(result -> new Score(result.getScore(), result.getScoreError()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException("there is no result for " + method + " in mode " + mode));
+        .orElseThrow(() ->
+            new IllegalStateException("there is no result for " + method + " in mode " + mode));
   }
 }

@@ -39,23 +39,20 @@ public final class KvorumArchive implements Archive {
     if (ids.size() == 1) {
       return revise(table, ids.get(0), revision);
     }
-    return kv.transact(
-        tx -> {
-          List<Document> revised =
-              table.in(tx).getAll(ids).values().stream().map(old -> at(old, revision)).toList();
-          table.in(tx).putAll(revised);
-          return revised.size();
-        });
+    return kv.transact(tx -> {
+      List<Document> revised =
+          table.in(tx).getAll(ids).values().stream().map(old -> at(old, revision)).toList();
+      table.in(tx).putAll(revised);
+      return revised.size();
+    });
   }
 
   @Override
   public int derive(long id, List<Long> sources) {
-    return kv.transact(
-        tx -> {
-          long sum =
-              table.in(tx).getAll(sources).values().stream().mapToLong(Document::revision).sum();
-          return revise(table.in(tx), id, sum / sources.size());
-        });
+    return kv.transact(tx -> {
+      long sum = table.in(tx).getAll(sources).values().stream().mapToLong(Document::revision).sum();
+      return revise(table.in(tx), id, sum / sources.size());
+    });
   }
 
   private static int revise(Table<Long, Document> documents, long id, long revision) {

@@ -288,6 +288,7 @@ final class CompareRun implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private void say(String format, Object... arguments) {
     progress.println(String.format(Locale.ROOT, format, arguments));
     progress.flush();

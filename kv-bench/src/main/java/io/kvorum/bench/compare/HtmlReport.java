@@ -138,14 +138,12 @@ final class HtmlReport {
   private List<LoadCase> measured(Predicate<LoadCase> wanted) {
     return report.cases().stream()
         .filter(wanted)
-        .filter(
-            load ->
-                report.systems().stream()
-                    .map(system -> system.of(load))
-                    .anyMatch(Optional::isPresent))
+        .filter(load ->
+            report.systems().stream().map(system -> system.of(load)).anyMatch(Optional::isPresent))
         .toList();
   }
 
+  @SuppressWarnings("AnnotateFormatMethod")
   private void line(String format, Object... arguments) {
     page.append(String.format(Locale.ROOT, format, arguments)).append('\n');
   }

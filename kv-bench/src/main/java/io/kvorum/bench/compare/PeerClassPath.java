@@ -26,10 +26,9 @@ final class PeerClassPath {
     if (system.isEarlier()) {
       return earlier
           .classPath()
-          .orElseThrow(
-              () ->
-                  new LoadFailedException(
-                      "the earlier release was not specified; name its jars with --earlier", null));
+          .orElseThrow(() ->
+              new LoadFailedException(
+                  "the earlier release was not specified; name its jars with --earlier", null));
     }
     String program = system.program();
     if (program != null && Programs.find(program).isEmpty()) {

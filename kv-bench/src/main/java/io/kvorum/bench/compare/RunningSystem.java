@@ -83,13 +83,13 @@ final class RunningSystem implements AutoCloseable {
               ? loader(Workload.TPCC).loadTables(Workload.TPCC)
               : null;
       if (tables.stream().anyMatch(Workload::isTatp)) {
-        TpccDriver.Loaded unused = loader(Workload.TATP).loadTables(Workload.TATP);
+        var _ = loader(Workload.TATP).loadTables(Workload.TATP);
       }
       if (tables.contains(Workload.LISTS)) {
-        TpccDriver.Loaded unused = loader(Workload.LISTS).loadTables(Workload.LISTS);
+        var _ = loader(Workload.LISTS).loadTables(Workload.LISTS);
       }
       if (tables.stream().anyMatch(Workload::isCold)) {
-        TpccDriver.Loaded unused = loader(Workload.COLD_GET).loadTables(Workload.COLD_GET);
+        var _ = loader(Workload.COLD_GET).loadTables(Workload.COLD_GET);
       }
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
@@ -247,7 +247,7 @@ final class RunningSystem implements AutoCloseable {
     Counts counts = Counts.NONE;
     List<String> violations;
     try {
-      List<Usage> unused = usage(processes); // a failed round has left older counts
+      var _ = usage(processes); // a failed round has left older counts
       counts = counts();
       violations = loader(Workload.TPCC).violations(counts);
     } catch (LoadFailedException e) {

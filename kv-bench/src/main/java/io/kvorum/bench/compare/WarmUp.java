@@ -73,7 +73,7 @@ record WarmUp(
     for (int i = 0;
         !warm && since(begin, nanos) + turns[i] <= limitSeconds;
         i = (i + 1) % turns.length) {
-      RoundResult unused = system.round(cases.get(i), turns[i]);
+      var _ = system.round(cases.get(i), turns[i]);
       List<Double> after = system.compileSeconds();
       shares[i] = most(before, after) / turns[i];
       before = after;

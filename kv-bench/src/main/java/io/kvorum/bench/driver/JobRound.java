@@ -29,7 +29,7 @@ final class JobRound {
   static RoundPart run(Target target, LoadCase load, double seconds) throws InterruptedException {
     JobRound round = new JobRound();
     int millis = load.workload() == Workload.SLOW_JOBS ? 10 : 0;
-    try (AutoCloseable unused = target.work(load.inFlight(), () -> round.handle(millis))) {
+    try (AutoCloseable _ = target.work(load.inFlight(), () -> round.handle(millis))) {
       if (!round.started.await(START_SECONDS, TimeUnit.SECONDS)) {
         throw new IllegalStateException("the workers got no job; raise --keys");
       }

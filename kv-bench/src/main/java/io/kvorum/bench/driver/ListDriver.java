@@ -152,7 +152,7 @@ public final class ListDriver {
         for (long call = 1; call <= calls; call++) {
           long phase = ThreadLocalRandom.current().nextLong(SECOND / WRITES_A_SECOND);
           sleepUntil(begin + call * SECOND + phase);
-          Object unused = timedCall();
+          var _ = timedCall();
         }
       } finally {
         isOver = true;

@@ -31,15 +31,14 @@ final class Loading {
     AtomicReference<Throwable> failure = new AtomicReference<>();
     for (int first = 0; first < keys && failure.get() == null; first += step) {
       take(places, 1);
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           write(first, Math.min(keys, first + step))
-              .whenComplete(
-                  (done, e) -> {
-                    if (e != null) {
-                      failure.compareAndSet(null, e);
-                    }
-                    places.release();
-                  });
+              .whenComplete((done, e) -> {
+                if (e != null) {
+                  failure.compareAndSet(null, e);
+                }
+                places.release();
+              });
     }
     take(places, inFlight);
     Throwable e = failure.get();

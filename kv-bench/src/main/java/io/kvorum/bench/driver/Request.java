@@ -118,13 +118,12 @@ interface Request {
     public CompletableFuture<?> send(Target target) {
       return target
           .get(key)
-          .thenCompose(
-              found ->
-                  found == null
-                      ? CompletableFuture.failedFuture(
-                          new WrongAnswerException(
-                              "a read returned no value for a key that should exist"))
-                      : target.put(key, value));
+          .thenCompose(found ->
+              found == null
+                  ? CompletableFuture.failedFuture(
+                      new WrongAnswerException(
+                          "a read returned no value for a key that should exist"))
+                  : target.put(key, value));
     }
   }
 }

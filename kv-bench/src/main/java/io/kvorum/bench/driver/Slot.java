@@ -36,13 +36,12 @@ final class Slot {
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }
-    CompletableFuture<?> unused =
-        answer.whenComplete(
-            (value, failure) -> {
-              endedAt = time.nanos();
-              error = error(request, value, failure);
-              ended.add(this);
-            });
+    CompletableFuture<?> _ =
+        answer.whenComplete((value, failure) -> {
+          endedAt = time.nanos();
+          error = error(request, value, failure);
+          ended.add(this);
+        });
   }
 
   private static @Nullable String error(

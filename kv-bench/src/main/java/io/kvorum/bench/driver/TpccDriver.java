@@ -83,7 +83,7 @@ public final class TpccDriver {
     }
     Terminals.Round round = new Terminals.Round();
     long nanos = (long) (seconds * 1e9);
-    try (AutoCloseable unused = tables.startWorkers(scale.warehouses(), round::failed)) {
+    try (AutoCloseable _ = tables.startWorkers(scale.warehouses(), round::failed)) {
       long begin = System.nanoTime();
       threads.repeat(terminals, seconds, round);
       awaitDeliveries(System.nanoTime() + nanos + DRAIN_NANOS);

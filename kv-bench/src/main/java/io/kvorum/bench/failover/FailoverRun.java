@@ -46,7 +46,7 @@ final class FailoverRun {
       }
       elections.add(term(at) - term);
       fault.end(cluster, leader);
-      var unused = cluster.awaitSameHash(); // the next fault finds all three at work
+      var _ = cluster.awaitSameHash(); // the next fault finds all three at work
       observe();
     }
     return new FaultResult(fault.text(), pauses, elections);

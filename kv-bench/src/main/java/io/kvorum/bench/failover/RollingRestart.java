@@ -100,7 +100,7 @@ final class RollingRestart implements AutoCloseable {
 
   private void serve(String id) throws InterruptedException {
     await(id, "READY");
-    String unused = ask(id, "SERVE " + rate);
+    var _ = ask(id, "SERVE " + rate);
   }
 
   private String leader() {

@@ -3,7 +3,6 @@ package io.kvorum.bench.failover;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.process.ReplicaProgram;
 import java.io.IOException;
@@ -54,7 +53,7 @@ public final class ServingNode {
   }
 
   private static String firstPut(KvNode node) {
-    Commit unused = node.kv().put(new byte[1], new byte[1]);
+    var _ = node.kv().put(new byte[1], new byte[1]);
     return "";
   }
 
@@ -77,13 +76,12 @@ public final class ServingNode {
         return;
       }
       byte[] key = ("key" + number / 2 % KEYS).getBytes(US_ASCII);
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           CompletableFuture.completedFuture(number % 2 == 0)
-              .thenCompose(
-                  puts ->
-                      puts
-                          ? node.kv().putAsync(key, new byte[VALUE_BYTES]).thenRun(() -> {})
-                          : node.kv().getAsync(key).thenRun(() -> {}))
+              .thenCompose(puts ->
+                  puts
+                      ? node.kv().putAsync(key, new byte[VALUE_BYTES]).thenRun(() -> {})
+                      : node.kv().getAsync(key).thenRun(() -> {}))
               .whenComplete((nothing, error) -> ends(System.nanoTime() - due, error != null));
     }
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.fsync;
 
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.BlockDevice;
@@ -60,7 +59,7 @@ record FsyncCase(SyncMode mode, int replicas, int writers) {
       throws IOException, InterruptedException {
     cluster.awaitConverged();
     for (KvNode node : cluster.running()) {
-      LogPosition unused = node.checkpoint(PATIENCE);
+      var _ = node.checkpoint(PATIENCE);
     }
     return device.settledBytes();
   }

@@ -15,7 +15,6 @@ import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.SharedRound;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Workload;
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.ByteBuffer;
@@ -75,7 +74,7 @@ final class RoutedCluster implements AutoCloseable {
       Routes routes = Routes.all(name(0));
       for (int i = 0; i < groups; i++) {
         for (KvNode node : nodes) {
-          KvGroup unused = node.groups().add(name(i), cluster.group());
+          var _ = node.groups().add(name(i), cluster.group());
         }
         routes = i == 0 ? routes : routes.from(name(i).getBytes(US_ASCII), name(i));
       }
@@ -114,7 +113,7 @@ final class RoutedCluster implements AutoCloseable {
     for (int round = schedule.warmup() > 0 ? 0 : 1; round <= schedule.rounds(); round++) {
       for (Series series : all) {
         if (round == 0) {
-          RoundResult unused = series.run(schedule.warmup());
+          var _ = series.run(schedule.warmup());
         } else {
           series.count(schedule.seconds());
         }

@@ -102,7 +102,7 @@ record ShardingGain(int inFlight, List<Row> rows, List<Idle> idle) {
       }
       for (NodeProcesses cluster : clusters) {
         cluster.awaitReady();
-        Round unused = run(cluster, LOADS.get(0), 1, 0.001); // moves the tenants
+        var _ = run(cluster, LOADS.get(0), 1, 0.001); // moves the tenants
       }
       List<Row> rows = new ArrayList<>();
       for (Load load : LOADS) {
@@ -123,7 +123,7 @@ record ShardingGain(int inFlight, List<Row> rows, List<Idle> idle) {
       throws IOException, InterruptedException {
     if (schedule.warmup() > 0) {
       for (NodeProcesses cluster : clusters) {
-        Round unused = run(cluster, load, inFlight, schedule.warmup());
+        var _ = run(cluster, load, inFlight, schedule.warmup());
       }
     }
     Round[][] rounds = new Round[clusters.size()][schedule.rounds()];

@@ -55,14 +55,13 @@ record TransactionRates(
   }
 
   private static void replace(ReplicatedKv kv, byte[] x, byte[] y, byte[] value) {
-    boolean unused =
-        kv.transact(
-            tx -> {
-              boolean wereEqual = Arrays.equals(tx.get(x), tx.get(y));
-              tx.put(x, value);
-              tx.put(y, value);
-              return wereEqual;
-            });
+    boolean _ =
+        kv.transact(tx -> {
+          boolean wereEqual = Arrays.equals(tx.get(x), tx.get(y));
+          tx.put(x, value);
+          tx.put(y, value);
+          return wereEqual;
+        });
   }
 
   @Override

@@ -53,7 +53,7 @@ public final class KvorumBlog implements Blog {
     for (long bytes = 0; bytes < DISPLACING_BYTES; bytes += 2 * MvccStore.MAX_KEY_BYTES) {
       ByteBuffer prefix = ByteBuffer.allocate(MvccStore.MAX_KEY_BYTES);
       prefix.put("empty/".getBytes(UTF_8)).putLong(emptyRanges.getAndIncrement());
-      long unused = kv.entries(KeyRange.prefix(prefix.array())).count();
+      var _ = kv.entries(KeyRange.prefix(prefix.array())).count();
     }
   }
 

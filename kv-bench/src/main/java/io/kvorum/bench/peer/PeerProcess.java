@@ -129,7 +129,7 @@ public final class PeerProcess implements AutoCloseable {
   /** Fills the table or queue of a load through its replica. */
   public void fill(LoadCase load) throws InterruptedException {
     ask(new PeerQuestion(true, load, 0, 0, null, null, null));
-    PeerLine.State unused = found(answer(LOAD_SECONDS).state());
+    var _ = found(answer(LOAD_SECONDS).state());
   }
 
   /** Inserts the initial rows of a workload that has terminals. */

@@ -9,8 +9,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -36,11 +34,6 @@ final class UsageMeter {
       Pattern.compile("[0-9]+ \\(.*\\)(?: \\S+){13} ([0-9]+) ([0-9]+) ");
 
   private static final long TICK_MICROS = 10_000; // the same on every Linux that a JVM runs on
-
-  /** The bytes that each live thread had allocated at the last reading. */
-  private Map<Long, Long> allocatedBefore = Map.of();
-
-  private long allocated;
 
   Usage read(long runs) throws IOException {
     long compilers = compilerMicros(OWN_THREADS);
@@ -111,23 +104,9 @@ final class UsageMeter {
     }
   }
 
-  /*
-   * Before Java 21 only threads have counts. A thread that ends loses the bytes since its reading.
-   */
-  private long allocatedBytes() {
-    if (ManagementFactory.getThreadMXBean() instanceof com.sun.management.ThreadMXBean threads) {
-      long[] ids = threads.getAllThreadIds();
-      long[] bytes = threads.getThreadAllocatedBytes(ids);
-      Map<Long, Long> now = new HashMap<>();
-      for (int i = 0; i < ids.length; i++) {
-        if (bytes[i] >= 0) {
-          now.put(ids[i], bytes[i]);
-          allocated += bytes[i] - allocatedBefore.getOrDefault(ids[i], 0L);
-        }
-      }
-      allocatedBefore = now;
-    }
-    return allocated;
+  private static long allocatedBytes() {
+    return ManagementFactory.getPlatformMXBean(com.sun.management.ThreadMXBean.class)
+        .getTotalThreadAllocatedBytes();
   }
 
   /* The system counts for each connection, and ss is the program that reports the counts. */

@@ -9,6 +9,7 @@ final class Svg {
   private final StringBuilder lines = new StringBuilder();
 
   /** Adds one line of markup. The caller escapes the arguments. */
+  @SuppressWarnings("AnnotateFormatMethod")
   void add(String format, Object... arguments) {
     lines.append(String.format(Locale.ROOT, format, arguments)).append('\n');
   }

@@ -63,11 +63,10 @@ final class SoakLoad {
 
   private void queue() {
     jobs.put(++number, "job");
-    kv.transact(
-        tx -> {
-          jobs.in(tx).entries(null, null, 1).forEach(job -> jobs.in(tx).remove(job.getKey()));
-          return true;
-        });
+    kv.transact(tx -> {
+      jobs.in(tx).entries(null, null, 1).forEach(job -> jobs.in(tx).remove(job.getKey()));
+      return true;
+    });
   }
 
   private void lock() {
@@ -79,14 +78,13 @@ final class SoakLoad {
   /* Its scan takes a range lock. */
   private void overGroups() {
     long key = ++number;
-    kv.transact(
-        tx -> {
-          for (KvMap<Long, String> map : List.of(here, there)) {
-            map.in(tx).entries(null, null, 1).forEach(old -> map.in(tx).remove(old.getKey()));
-            map.in(tx).put(key, "token");
-          }
-          return true;
-        });
+    kv.transact(tx -> {
+      for (KvMap<Long, String> map : List.of(here, there)) {
+        map.in(tx).entries(null, null, 1).forEach(old -> map.in(tx).remove(old.getKey()));
+        map.in(tx).put(key, "token");
+      }
+      return true;
+    });
   }
 
   private static void mirror(ReplicatedKv store) {

@@ -44,10 +44,9 @@ record SoakResult(int days, long rounds, long failed, Map<String, List<Double>> 
             .toList();
     StringBuilder page =
         new StringBuilder("<!DOCTYPE html>\n<meta charset=\"utf-8\">\n<title>Soak</title>\n");
-    series.forEach(
-        (name, values) ->
-            page.append(
-                new LineChart(name, "", steps, List.of(new LineChart.Series("", values))).svg()));
+    series.forEach((name, values) ->
+        page.append(
+            new LineChart(name, "", steps, List.of(new LineChart.Series("", values))).svg()));
     return page.toString();
   }
 

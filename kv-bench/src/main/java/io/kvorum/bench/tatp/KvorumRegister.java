@@ -65,29 +65,27 @@ public final class KvorumRegister implements Register {
 
   @Override
   public List<String> destinations(ServiceKey key, int startHour, int endHour) {
-    return kv.transact(
-        tx -> {
-          Facility facility = facilities.in(tx).get(key);
-          if (facility == null || !facility.active()) {
-            return List.of();
-          }
-          try (Stream<KvEntry<ForwardingKey, Forwarding>> all =
-              forwardings.in(tx).entries().under(key.subscriber(), key.kind()).stream()) {
-            return all.map(KvEntry::getValue)
-                .filter(row -> row.id().startHour() <= startHour && row.endHour() > endHour)
-                .map(Forwarding::destination)
-                .toList();
-          }
-        });
+    return kv.transact(tx -> {
+      Facility facility = facilities.in(tx).get(key);
+      if (facility == null || !facility.active()) {
+        return List.of();
+      }
+      try (Stream<KvEntry<ForwardingKey, Forwarding>> all =
+          forwardings.in(tx).entries().under(key.subscriber(), key.kind()).stream()) {
+        return all.map(KvEntry::getValue)
+            .filter(row -> row.id().startHour() <= startHour && row.endHour() > endHour)
+            .map(Forwarding::destination)
+            .toList();
+      }
+    });
   }
 
   @Override
   public boolean configure(ServiceKey key, int flags, int setting) {
-    return kv.transact(
-        tx -> {
-          subscribers.in(tx).update(key.subscriber(), row -> with(row, flags, row.location()));
-          return facilities.in(tx).update(key, row -> with(row, setting)) != null;
-        });
+    return kv.transact(tx -> {
+      subscribers.in(tx).update(key.subscriber(), row -> with(row, flags, row.location()));
+      return facilities.in(tx).update(key, row -> with(row, setting)) != null;
+    });
   }
 
   @Override
@@ -125,11 +123,10 @@ public final class KvorumRegister implements Register {
 
   /** Runs a change in the transaction that finds its subscriber. Returns false if there is none. */
   private boolean changeOf(String number, BiPredicate<Transaction, Subscriber> change) {
-    return kv.transact(
-        tx -> {
-          Subscriber owner = subscribers.in(tx).getBy(BY_NUMBER, number);
-          return owner != null && change.test(tx, owner);
-        });
+    return kv.transact(tx -> {
+      Subscriber owner = subscribers.in(tx).getBy(BY_NUMBER, number);
+      return owner != null && change.test(tx, owner);
+    });
   }
 
   private static Subscriber with(Subscriber row, int flags, long location) {

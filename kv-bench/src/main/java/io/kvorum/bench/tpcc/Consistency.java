@@ -87,19 +87,17 @@ public final class Consistency {
     check.buyers.forEach(check::bookDeliveredAmount);
     check.bookRowCounts(counts);
     List<String> violations = new ArrayList<>();
-    check.balances.forEach(
-        (condition, open) ->
-            open.entrySet().stream()
-                .limit(1)
-                .forEach(
-                    first ->
-                        violations.add(
-                            "expected that "
-                                + condition.text
-                                + ", but "
-                                + first.getKey()
-                                + " is off by "
-                                + first.getValue())));
+    check.balances.forEach((condition, open) ->
+        open.entrySet().stream()
+            .limit(1)
+            .forEach(first ->
+                violations.add(
+                    "expected that "
+                        + condition.text
+                        + ", but "
+                        + first.getKey()
+                        + " is off by "
+                        + first.getValue())));
     return violations;
   }
 

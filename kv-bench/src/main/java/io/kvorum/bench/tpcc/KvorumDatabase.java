@@ -203,11 +203,10 @@ public final class KvorumDatabase implements Database {
             ledger.count(
                 Kind.DELIVERY,
                 onRun -> {
-                  job.complete(
-                      tx -> {
-                        onRun.run();
-                        deliver(tx, job.payload());
-                      });
+                  job.complete(tx -> {
+                    onRun.run();
+                    deliver(tx, job.payload());
+                  });
                   return job;
                 });
           } catch (RuntimeException e) {
@@ -275,11 +274,10 @@ public final class KvorumDatabase implements Database {
     return ledger.count(
         kind,
         onRun ->
-            kv.transact(
-                tx -> {
-                  onRun.run();
-                  return body.apply(tx);
-                }));
+            kv.transact(tx -> {
+              onRun.run();
+              return body.apply(tx);
+            }));
   }
 
   private static <K, R extends Record> List<R> updateAll(

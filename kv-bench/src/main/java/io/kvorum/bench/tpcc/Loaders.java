@@ -41,10 +41,9 @@ public final class Loaders {
   public void insert(List<? extends Record> rows) {
     var loader = requireNonNull(byType.get(rows.get(0).getClass()));
     kv.withTimeout(LOAD_TIMEOUT)
-        .transact(
-            tx -> {
-              loader.accept(tx, rows);
-              return null;
-            });
+        .transact(tx -> {
+          loader.accept(tx, rows);
+          return null;
+        });
   }
 }

@@ -249,15 +249,14 @@ final class PageTest {
   }
 
   private static void steal(List<Sample> samples, double share, Predicate<LoadCase> of) {
-    samples.replaceAll(
-        each ->
-            of.test(each.disturbance().load())
-                ? new Sample(
-                    each.round(),
-                    each.result(),
-                    each.costs(),
-                    new Disturbance(each.disturbance().load(), 1, 0.01, share))
-                : each);
+    samples.replaceAll(each ->
+        of.test(each.disturbance().load())
+            ? new Sample(
+                each.round(),
+                each.result(),
+                each.costs(),
+                new Disturbance(each.disturbance().load(), 1, 0.01, share))
+            : each);
   }
 
   private static void addLongCompilation(List<Sample> samples) {

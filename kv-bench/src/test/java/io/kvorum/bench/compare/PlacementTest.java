@@ -94,10 +94,9 @@ final class PlacementTest {
     return String.join(
         " ",
         IntStream.range(0, HOSTS.size())
-            .filter(
-                host ->
-                    after.get(host).of(Kind.values()).runs()
-                        > before.get(host).of(Kind.values()).runs())
+            .filter(host ->
+                after.get(host).of(Kind.values()).runs()
+                    > before.get(host).of(Kind.values()).runs())
             .mapToObj(HOSTS::get)
             .toList());
   }

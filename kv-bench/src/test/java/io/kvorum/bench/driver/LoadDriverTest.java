@@ -73,11 +73,10 @@ final class LoadDriverTest {
     AtomicInteger inFlight = new AtomicInteger();
     AtomicInteger most = new AtomicInteger();
     FakeTarget target =
-        new FakeTarget(
-            n -> {
-              most.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
-              return time.after(10).thenRun(inFlight::decrementAndGet);
-            });
+        new FakeTarget(n -> {
+          most.accumulateAndGet(inFlight.incrementAndGet(), Math::max);
+          return time.after(10).thenRun(inFlight::decrementAndGet);
+        });
     RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 7), 0.2, 0).result();
     assertThat(most).hasValue(7);
     assertThat(result.operations()).isEqualTo(7 * 20);
@@ -95,11 +94,10 @@ final class LoadDriverTest {
   @Test
   void aClosedLoopThatIsTooShortForOneOperationIsExtended() throws InterruptedException {
     FakeTarget target =
-        new FakeTarget(
-            n -> {
-              time.stall(n == 0 ? 3_000 : 0);
-              return time.after(1_000);
-            });
+        new FakeTarget(n -> {
+          time.stall(n == 0 ? 3_000 : 0);
+          return time.after(1_000);
+        });
     RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 8), 0.5, 0).result();
     assertThat(result.operations()).isEqualTo(8);
     assertThat(result.perSecond()).isEqualTo(2);
@@ -108,11 +106,10 @@ final class LoadDriverTest {
   @Test
   void errorsAreCountedApartAndTheFirstIsTold() throws InterruptedException {
     FakeTarget target =
-        new FakeTarget(
-            n ->
-                n % 2 == 0
-                    ? CompletableFuture.failedFuture(new IllegalStateException("no " + n))
-                    : time.after(1));
+        new FakeTarget(n ->
+            n % 2 == 0
+                ? CompletableFuture.failedFuture(new IllegalStateException("no " + n))
+                : time.after(1));
     RoundResult result = driver(target, 1).part(LoadCase.closed(Workload.PUT, 1), 0.1, 0).result();
     assertThat(result.firstError()).contains("no 0");
     assertThat(result.errors() + result.operations())

@@ -28,12 +28,11 @@ final class SharedRoundTest {
   void callersAreNumberedAcrossTheReplicas() throws InterruptedException {
     List<Integer> firsts = Collections.synchronizedList(new ArrayList<>());
     List<SharedRound.Replica> replicas = answering(1_000, 1_000, 1_000);
-    replicas.replaceAll(
-        replica ->
-            (load, seconds, lag) -> {
-              firsts.add(load.firstCaller());
-              return replica.part(load, seconds, lag);
-            });
+    replicas.replaceAll(replica ->
+        (load, seconds, lag) -> {
+          firsts.add(load.firstCaller());
+          return replica.part(load, seconds, lag);
+        });
 
     SharedRound.run(replicas, LoadCase.closed(Workload.PUT, 8), 1);
 
@@ -83,14 +82,13 @@ final class SharedRoundTest {
   void atARateTheReplicasTakeTurns() throws InterruptedException {
     List<Long> millis = Collections.synchronizedList(new ArrayList<>());
     FakeTarget target =
-        new FakeTarget(
-            n -> {
-              millis.add(Math.round(time.nanos() / 1e6));
-              return time.after(1);
-            });
+        new FakeTarget(n -> {
+          millis.add(Math.round(time.nanos() / 1e6));
+          return time.after(1);
+        });
     List<SharedRound.Replica> replicas = List.of(replica(target), replica(target), replica(target));
 
-    SharedRound unused = SharedRound.run(replicas, new LoadCase(Workload.PUT, 3, 30), 0.19);
+    var _ = SharedRound.run(replicas, new LoadCase(Workload.PUT, 3, 30), 0.19);
 
     assertThat(millis).containsExactlyInAnyOrder(0L, 33L, 67L, 100L, 133L, 167L);
   }

@@ -21,7 +21,7 @@ class UsageMeterTest {
     thread(12, "C1 CompilerThre", 7, 1);
     thread(13, "a (C2) thread", 500, 500);
     thread(14, "kvorum-apply", 900, 100);
-    Path unused = Files.createDirectory(threads.resolve("15")); // has ended
+    var _ = Files.createDirectory(threads.resolve("15")); // has ended
     assertThat(UsageMeter.compilerMicros(threads)).isEqualTo(500_000);
   }
 

@@ -24,7 +24,7 @@ final class CallerTest {
   void theCallsHaveTheSharesOfTheMix() {
     Caller caller = new Caller(register(1), 1, 7);
     for (int i = 0; i < CALLS; i++) {
-      Object unused = caller.mixed();
+      var _ = caller.mixed();
     }
 
     Map.of(
@@ -35,11 +35,10 @@ final class CallerTest {
             "configure", 2,
             "forward", 2,
             "stopForwarding", 2)
-        .forEach(
-            (call, percent) ->
-                assertThat(100.0 * calls.getOrDefault(call, 0) / CALLS)
-                    .as(call)
-                    .isCloseTo(percent, within(0.5)));
+        .forEach((call, percent) ->
+            assertThat(100.0 * calls.getOrDefault(call, 0) / CALLS)
+                .as(call)
+                .isCloseTo(percent, within(0.5)));
   }
 
   @Test

@@ -105,20 +105,19 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private static int print(PrintWriter out, Map<Path, StoreCheck.Report> results) {
-    results.forEach(
-        (path, report) -> {
-          if (report.isSound()) {
-            out.printf(
-                Locale.ROOT,
-                path.endsWith("parts")
-                    ? "%s: sound, %d parts of large values, %d of them not in use%n"
-                    : "%s: sound, %d keys, %d versions%n",
-                path,
-                report.keys(),
-                report.versions());
-          }
-          report.problems().forEach(problem -> out.println(path + ": broken: " + problem));
-        });
+    results.forEach((path, report) -> {
+      if (report.isSound()) {
+        out.printf(
+            Locale.ROOT,
+            path.endsWith("parts")
+                ? "%s: sound, %d parts of large values, %d of them not in use%n"
+                : "%s: sound, %d keys, %d versions%n",
+            path,
+            report.keys(),
+            report.versions());
+      }
+      report.problems().forEach(problem -> out.println(path + ": broken: " + problem));
+    });
     return results.values().stream().allMatch(StoreCheck.Report::isSound) ? SOUND : BROKEN;
   }
 }

@@ -302,13 +302,12 @@ record DataViews(Connection connection) {
             .toList();
     List<?> indexes =
         table.indexes().stream()
-            .map(
-                index ->
-                    object()
-                        .with("name", index.name())
-                        .with("fields", index.fields())
-                        .with("isUnique", index.isUnique())
-                        .with("isReady", index.isReady()))
+            .map(index ->
+                object()
+                    .with("name", index.name())
+                    .with("fields", index.fields())
+                    .with("isUnique", index.isUnique())
+                    .with("isReady", index.isReady()))
             .toList();
     return object()
         .with("name", table.name())

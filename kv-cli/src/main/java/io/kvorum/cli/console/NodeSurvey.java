@@ -35,12 +35,11 @@ final class NodeSurvey {
 
     Map<String, String> members() {
       Map<String, String> members = new TreeMap<>();
-      facts.forEach(
-          (name, address) -> {
-            if (name.startsWith(MEMBER)) {
-              members.put(name.substring(MEMBER.length()), address);
-            }
-          });
+      facts.forEach((name, address) -> {
+        if (name.startsWith(MEMBER)) {
+          members.put(name.substring(MEMBER.length()), address);
+        }
+      });
       return members;
     }
   }
@@ -79,14 +78,13 @@ final class NodeSurvey {
       nodes = members;
     }
     List<Object> shown = new ArrayList<>();
-    first.forEach(
-        (id, report) ->
-            shown.add(
-                object()
-                    .with("id", id)
-                    .with("address", asked.get(id))
-                    .with("error", report.error())
-                    .with("facts", report.facts())));
+    first.forEach((id, report) ->
+        shown.add(
+            object()
+                .with("id", id)
+                .with("address", asked.get(id))
+                .with("error", report.error())
+                .with("facts", report.facts())));
     String clock = newest(first).facts().get("clock");
     return object()
         .with("millis", millis)
@@ -111,40 +109,32 @@ final class NodeSurvey {
     addresses.replaceAll(given::getOrDefault);
     Map<String, Map<String, CompletableFuture<Report>>> calls = new TreeMap<>();
     Map<String, CompletableFuture<Set<String>>> hosted = new TreeMap<>();
-    addresses.forEach(
-        (id, address) -> {
-          calls
-              .computeIfAbsent(KvGroups.FIRST, any -> new TreeMap<>())
-              .put(id, report(address, null));
-          hosted.put(
-              id,
-              admin
-                  .additionalGroups(address)
-                  .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
-                  .exceptionally(silent -> Set.of()));
-        });
+    addresses.forEach((id, address) -> {
+      calls.computeIfAbsent(KvGroups.FIRST, any -> new TreeMap<>()).put(id, report(address, null));
+      hosted.put(
+          id,
+          admin
+              .additionalGroups(address)
+              .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+              .exceptionally(silent -> Set.of()));
+    });
     hosted
         .values()
         .forEach(names -> names.join().forEach(name -> calls.put(name, new TreeMap<>())));
     calls.entrySet().stream()
         .limit(MAX_GROUPS)
-        .forEach(
-            group ->
-                hosted.forEach(
-                    (id, names) -> {
-                      if (names.join().contains(group.getKey())) {
-                        group
-                            .getValue()
-                            .put(id, report(requireNonNull(addresses.get(id)), group.getKey()));
-                      }
-                    }));
+        .forEach(group ->
+            hosted.forEach((id, names) -> {
+              if (names.join().contains(group.getKey())) {
+                group.getValue().put(id, report(requireNonNull(addresses.get(id)), group.getKey()));
+              }
+            }));
     Map<String, Map<String, Report>> groups = new TreeMap<>();
-    calls.forEach(
-        (group, replicas) -> {
-          Map<String, Report> reports = new TreeMap<>();
-          replicas.forEach((id, call) -> reports.put(id, call.join()));
-          groups.put(group, reports);
-        });
+    calls.forEach((group, replicas) -> {
+      Map<String, Report> reports = new TreeMap<>();
+      replicas.forEach((id, call) -> reports.put(id, call.join()));
+      groups.put(group, reports);
+    });
     return groups;
   }
 
@@ -176,12 +166,11 @@ final class NodeSurvey {
       String behind = ofLeader.get("behind." + id);
       lags.with(id, behind == null ? null : Long.valueOf(behind));
     }
-    group.forEach(
-        (id, report) -> {
-          if (report.error() == null) {
-            lags.with(id, Math.max(0, committed - report.number("applied")));
-          }
-        });
+    group.forEach((id, report) -> {
+      if (report.error() == null) {
+        lags.with(id, Math.max(0, committed - report.number("applied")));
+      }
+    });
     return object()
         .with("name", name)
         .with("leader", leader.equals("none") ? null : leader)

@@ -79,12 +79,11 @@ public final class AuditedWrites {
         () -> {
           List<Commit> commits = new ArrayList<>();
           keys.kv()
-              .transact(
-                  tx -> {
-                    body.accept(tx);
-                    tx.onCommit(commits::add);
-                    return null;
-                  });
+              .transact(tx -> {
+                body.accept(tx);
+                tx.onCommit(commits::add);
+                return null;
+              });
           return commits.stream().findFirst();
         });
   }

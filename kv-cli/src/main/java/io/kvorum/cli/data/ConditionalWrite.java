@@ -45,16 +45,15 @@ public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> 
     // A run that has read a dropped key writes nothing: a busy key would make each run conflict.
     while (!pending.isEmpty()) {
       int done =
-          loop.commit(
-              (tx, step) -> {
-                check.accept(tx);
-                List<ConditionalWrite> leading = step.admit(pending, write -> 0);
-                if (dropChanged(tx, leading)) {
-                  return 0;
-                }
-                leading.forEach(write -> write.applyTo(tx));
-                return leading.size();
-              });
+          loop.commit((tx, step) -> {
+            check.accept(tx);
+            List<ConditionalWrite> leading = step.admit(pending, write -> 0);
+            if (dropChanged(tx, leading)) {
+              return 0;
+            }
+            leading.forEach(write -> write.applyTo(tx));
+            return leading.size();
+          });
       pending.subList(0, done).clear();
       written += done;
     }
@@ -65,13 +64,12 @@ public record ConditionalWrite(Mutation mutation, Predicate<@Nullable KeyValue> 
   public static Result force(
       ReplicatedKv kv, List<ConditionalWrite> writes, Consumer<Transaction> check) {
     long[] commitTs = {0};
-    kv.transact(
-        tx -> {
-          check.accept(tx);
-          writes.forEach(write -> write.applyTo(tx));
-          tx.onCommit(commit -> commitTs[0] = commit.timestamp());
-          return true;
-        });
+    kv.transact(tx -> {
+      check.accept(tx);
+      writes.forEach(write -> write.applyTo(tx));
+      tx.onCommit(commit -> commitTs[0] = commit.timestamp());
+      return true;
+    });
     return new Result(writes.size(), commitTs[0]);
   }
 

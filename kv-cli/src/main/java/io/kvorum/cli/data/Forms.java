@@ -49,7 +49,7 @@ public final class Forms {
 
   /** Refuses an argument that stands for no key. */
   void checkKey(String text) {
-    byte[] unused = read("key", keys, text);
+    var _ = read("key", keys, text);
   }
 
   /**

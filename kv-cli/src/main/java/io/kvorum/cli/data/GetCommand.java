@@ -106,7 +106,7 @@ public final class GetCommand implements Callable<Integer> {
   private int print(byte[] wanted, InputStream large, Terminal terminal) {
     try {
       if (raw) {
-        long unused = large.transferTo(new StandardOutput());
+        var _ = large.transferTo(new StandardOutput());
       } else if (json) {
         ByteForm form = forms.values() == ByteForm.TEXT ? ByteForm.BASE64 : forms.values();
         terminal.out().print(JsonEntry.opening(wanted, forms.keys(), form));

@@ -70,11 +70,10 @@ public final class ImportJournal implements AutoCloseable {
   /** Begins a run of a transaction's body, and forgets the changes of a run that has failed. */
   public void begin(Transaction tx) {
     dropUncommitted();
-    tx.onCommit(
-        commit -> {
-          append(COMMIT, commit.timestamp());
-          committedLength = length;
-        });
+    tx.onCommit(commit -> {
+      append(COMMIT, commit.timestamp());
+      committedLength = length;
+    });
   }
 
   /** Writes and records puts, unless the check throws. It runs first in each transaction. */

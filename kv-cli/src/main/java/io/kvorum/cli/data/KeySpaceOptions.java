@@ -77,7 +77,7 @@ public final class KeySpaceOptions {
     if (dir != null || addresses.isEmpty()) {
       throw new InvalidInputException(need + " needs a running cluster: use --at HOST:PORT");
     }
-    Path unused = stopped(); // checks the other options
+    var _ = stopped(); // checks the other options
     return running();
   }
 
@@ -89,10 +89,9 @@ public final class KeySpaceOptions {
     try (AdminClient cluster =
         tls.connector().admin(addresses, SizesCommand.TIMEOUT, group.name())) {
       return prefixes.stream()
-          .map(
-              prefix ->
-                  cluster.sizes(prefix, sharded).stream()
-                      .reduce(new PrefixSize(prefix, false, 0, 0, false), PrefixSize::plus))
+          .map(prefix ->
+              cluster.sizes(prefix, sharded).stream()
+                  .reduce(new PrefixSize(prefix, false, 0, 0, false), PrefixSize::plus))
           .toList();
     }
   }

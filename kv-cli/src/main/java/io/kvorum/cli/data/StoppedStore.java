@@ -104,7 +104,7 @@ final class StoppedStore implements KeySpace {
   }
 
   private static void release(@Nullable DirectoryLock lock) {
-    try (DirectoryLock unused = lock) {
+    try (var _ = lock) {
       // Nothing else is open.
     } catch (IOException e) {
       throw new StoreFailedException("cannot unlock the directory: " + e.getMessage(), e);

@@ -77,12 +77,11 @@ public final class TableOptions {
     Description found =
         schemas
             .describe(name)
-            .orElseThrow(
-                () ->
-                    new InvalidInputException(
-                        "there is no table "
-                            + Shown.text(name)
-                            + "; list the tables (kv tables list)"));
+            .orElseThrow(() ->
+                new InvalidInputException(
+                    "there is no table "
+                        + Shown.text(name)
+                        + "; list the tables (kv tables list)"));
     if (found.isQueue()) {
       throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
     }

@@ -123,11 +123,10 @@ final class ConsoleDemo {
               State.PLACED,
               now());
       try {
-        kv.transact(
-            tx -> {
-              orders.in(tx).put(order);
-              return shipments.in(tx).enqueue(new Shipment(order.id()), Duration.ofSeconds(5));
-            });
+        kv.transact(tx -> {
+          orders.in(tx).put(order);
+          return shipments.in(tx).enqueue(new Shipment(order.id()), Duration.ofSeconds(5));
+        });
       } catch (TryLaterException e) {
         terminal.say("order " + order.id() + " was refused: " + e.getMessage());
       }
@@ -138,16 +137,14 @@ final class ConsoleDemo {
   private void ship(Job<Shipment> job) throws InterruptedException {
     int id = job.payload().order();
     Thread.sleep(200); // the carrier's answer
-    job.complete(
-        tx -> {
-          if (orders
-                  .in(tx)
-                  .update(
-                      id, old -> new Order(id, old.customer(), old.total(), State.SHIPPED, now()))
-              == null) {
-            throw new IllegalStateException("order " + id + " does not exist");
-          }
-        });
+    job.complete(tx -> {
+      if (orders
+              .in(tx)
+              .update(id, old -> new Order(id, old.customer(), old.total(), State.SHIPPED, now()))
+          == null) {
+        throw new IllegalStateException("order " + id + " does not exist");
+      }
+    });
   }
 
   private static Instant now() {

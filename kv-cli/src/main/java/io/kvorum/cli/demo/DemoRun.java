@@ -106,7 +106,7 @@ final class DemoRun {
 
   static void join(CompletableFuture<Void> change, String what) {
     try {
-      Void unused = change.join(); // each step of it has a deadline
+      var _ = change.join(); // each step of it has a deadline
     } catch (CompletionException e) {
       throw new DemoFailedException(what + " failed: " + e.getCause(), e);
     }

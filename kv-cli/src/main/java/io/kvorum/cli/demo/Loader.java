@@ -126,15 +126,14 @@ final class Loader {
       write = CompletableFuture.failedFuture(e);
     }
     // The callback runs on a library thread and does not block.
-    var unused =
-        write.whenComplete(
-            (commit, error) -> {
-              if (error == null) {
-                succeeded(batch, commit, startedAt);
-              } else {
-                failed(batch, error instanceof CompletionException c ? cause(c) : error);
-              }
-            });
+    var _ =
+        write.whenComplete((commit, error) -> {
+          if (error == null) {
+            succeeded(batch, commit, startedAt);
+          } else {
+            failed(batch, error instanceof CompletionException c ? cause(c) : error);
+          }
+        });
   }
 
   private void succeeded(Batch batch, Commit commit, long startedAt) {

@@ -129,7 +129,7 @@ final class ShardedRun {
     for (int i = 0; i < groups.size(); i++) {
       String group = groups.get(i);
       replicas.children().forEach(child -> ShardedReplica.host(child, group, members));
-      String unused = node.groups().add(group, members).awaitLeader(LEADER);
+      var _ = node.groups().add(group, members).awaitLeader(LEADER);
       routes = i == 0 ? routes : routes.from(borders.get(i - 1), group);
     }
     node.groups().route(routes);

@@ -208,10 +208,9 @@ public final class GroupsCommand {
     return ranges.stream()
         .filter(range -> wanted.apply(range.keys()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new InvalidInputException(
-                    "no range begins or ends at the given key; see 'kv groups list'"));
+        .orElseThrow(() ->
+            new InvalidInputException(
+                "no range begins or ends at the given key; see 'kv groups list'"));
   }
 
   private static byte[] start(KeyRange keys) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.locks;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
@@ -98,7 +97,7 @@ public final class LocksCommand {
           CommandEvent.of("release-lock")
               .with("lock", lock)
               .with("holders", String.join(",", holders.stream().map(LockClaim::holder).toList()));
-      Commit unused = AuditedWrites.audited(store, event, deletes);
+      var _ = AuditedWrites.audited(store, event, deletes);
       holders.forEach(holder -> terminal.print("released: " + holder.line(false)));
       return 0;
     }

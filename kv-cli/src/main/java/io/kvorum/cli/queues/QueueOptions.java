@@ -42,12 +42,11 @@ final class QueueOptions {
       Description queue =
           schemas
               .describe(name)
-              .orElseThrow(
-                  () ->
-                      new InvalidInputException(
-                          "there is no queue "
-                              + Shown.text(name)
-                              + "; list the queues (kv queues list)"));
+              .orElseThrow(() ->
+                  new InvalidInputException(
+                      "there is no queue "
+                          + Shown.text(name)
+                          + "; list the queues (kv queues list)"));
       if (!queue.isQueue()) {
         throw new InvalidInputException(name + " is a table, not a queue; use kv tables");
       }

@@ -60,23 +60,22 @@ public final class QueuesCommand extends ListingCommand {
       @Mixin QueueOptions options,
       @Parameters(index = "1", arity = "0..1", paramLabel = "ID", description = "a job")
           @Nullable String id) {
-    return options.run(
-        (cluster, queue, jobs) -> {
-          Report report;
-          if (id == null) {
-            report = Report.ofQueue(queue, jobs.status());
-            report.nest("workers", jobs.workers().stream().map(Report::ofWorker).toList());
-            report.nest("recurring", jobs.recurring().stream().map(Report::ofRecurring).toList());
-          } else {
-            report =
-                Report.ofJob(
-                    jobs.find(QueueOptions.id(id))
-                        .orElseThrow(
-                            () -> new KvException(queue + " has no job " + Shown.sentence(id))));
-          }
-          report.print(options.terminal(), options.json);
-          return 0;
-        });
+    return options.run((cluster, queue, jobs) -> {
+      Report report;
+      if (id == null) {
+        report = Report.ofQueue(queue, jobs.status());
+        report.nest("workers", jobs.workers().stream().map(Report::ofWorker).toList());
+        report.nest("recurring", jobs.recurring().stream().map(Report::ofRecurring).toList());
+      } else {
+        report =
+            Report.ofJob(
+                jobs.find(QueueOptions.id(id))
+                    .orElseThrow(
+                        () -> new KvException(queue + " has no job " + Shown.sentence(id))));
+      }
+      report.print(options.terminal(), options.json);
+      return 0;
+    });
   }
 
   @Command(
@@ -108,27 +107,26 @@ public final class QueuesCommand extends ListingCommand {
           "--failing and --state are mutually exclusive; give only one");
     }
     long most = limit == null ? Long.MAX_VALUE : limit;
-    return options.run(
-        (cluster, queue, jobs) -> {
-          // One snapshot, or a job that changes its state would be listed twice or not at all.
-          Jobs snapshot =
-              Schemas.of(cluster.kv())
-                  .with(ReadOptions.at(cluster.timestamp(queue.keys())))
-                  .queue(queue.name());
-          long printed = 0;
-          if (failing) {
-            printed = print(options, snapshot.failing().iterator(), "failing", most);
-          } else {
-            for (JobState state : states == null ? List.of(JobState.values()) : states) {
-              String kind = state.name().toLowerCase(Locale.ROOT);
-              printed += print(options, inState(snapshot, state), kind, most);
-            }
-          }
-          if (printed == 0) {
-            options.terminal().say(queue + " has no such jobs");
-          }
-          return 0;
-        });
+    return options.run((cluster, queue, jobs) -> {
+      // One snapshot, or a job that changes its state would be listed twice or not at all.
+      Jobs snapshot =
+          Schemas.of(cluster.kv())
+              .with(ReadOptions.at(cluster.timestamp(queue.keys())))
+              .queue(queue.name());
+      long printed = 0;
+      if (failing) {
+        printed = print(options, snapshot.failing().iterator(), "failing", most);
+      } else {
+        for (JobState state : states == null ? List.of(JobState.values()) : states) {
+          String kind = state.name().toLowerCase(Locale.ROOT);
+          printed += print(options, inState(snapshot, state), kind, most);
+        }
+      }
+      if (printed == 0) {
+        options.terminal().say(queue + " has no such jobs");
+      }
+      return 0;
+    });
   }
 
   private static Iterator<JobEntry> inState(Jobs jobs, JobState state) {

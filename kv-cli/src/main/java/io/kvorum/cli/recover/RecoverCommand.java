@@ -207,7 +207,7 @@ public final class RecoverCommand implements Callable<Integer> {
     List<Path> named = valuesFrom.stream().filter(BackupFolder::holdsBackups).toList();
     named.forEach(comparison::tell);
     if (backups != null) {
-      int unused =
+      int _ =
           bucket.in(
               backups,
               folder -> {
@@ -221,14 +221,13 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private void tellGroups(PrintWriter out, Map<String, LogPosition> ends) {
-    ends.forEach(
-        (name, last) ->
-            out.printf(
-                Locale.ROOT,
-                "Group %s goes on with this node alone. Its log ends at entry %d of term %d.%n",
-                name,
-                last.index(),
-                last.term()));
+    ends.forEach((name, last) ->
+        out.printf(
+            Locale.ROOT,
+            "Group %s goes on with this node alone. Its log ends at entry %d of term %d.%n",
+            name,
+            last.index(),
+            last.term()));
     try {
       for (Path folder : DurableFiles.list(dir.resolve("groups"))) {
         if (!ends.containsKey(String.valueOf(folder.getFileName()))) {
@@ -285,17 +284,16 @@ public final class RecoverCommand implements Callable<Integer> {
         name,
         replica);
     out.println("Without replicas(...):");
-    others.forEach(
-        (id, where) ->
-            out.printf(
-                Locale.ROOT,
-                "Then start %s on an empty directory with peer(\"%s\", \"%s\"), cluster(\"%s\") and"
-                    + " seeds(\"%s\").%n",
-                id,
-                id,
-                where,
-                name,
-                address));
+    others.forEach((id, where) ->
+        out.printf(
+            Locale.ROOT,
+            "Then start %s on an empty directory with peer(\"%s\", \"%s\"), cluster(\"%s\") and"
+                + " seeds(\"%s\").%n",
+            id,
+            id,
+            where,
+            name,
+            address));
     out.flush();
   }
 

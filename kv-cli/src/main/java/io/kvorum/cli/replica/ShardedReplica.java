@@ -21,7 +21,7 @@ public final class ShardedReplica {
 
   /** Makes a replica host an additional group. */
   public static void host(ReplicaProcess replica, String group, String members) {
-    String unused = replica.ask(HOST + " " + group + " " + members, ANSWER);
+    var _ = replica.ask(HOST + " " + group + " " + members, ANSWER);
   }
 
   static String host(KvNode node, String arguments) {

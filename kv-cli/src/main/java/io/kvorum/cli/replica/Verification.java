@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.replica;
 
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.cli.entries.EntryList;
 import io.kvorum.raft.KvNode;
@@ -44,7 +43,7 @@ public record Verification(long checked, long lost) {
   /* Runs in the other replica: takes the index and the path, and returns the counts. */
   static String answer(KvNode node, String arguments) throws IOException {
     String[] words = arguments.split(" ", 2);
-    LogPosition unused = node.awaitApplied(Long.parseLong(words[0]), CATCH_UP);
+    var _ = node.awaitApplied(Long.parseLong(words[0]), CATCH_UP);
     return of(node.store(), Path.of(words[1])).words();
   }
 

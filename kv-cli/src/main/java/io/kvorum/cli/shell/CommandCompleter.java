@@ -16,7 +16,7 @@ record CommandCompleter(CommandSpec commands) implements Completer {
   @Override
   public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
     List<CharSequence> ends = new ArrayList<>();
-    int unused =
+    int _ =
         AutoComplete.complete(
             commands,
             line.words().toArray(String[]::new),

@@ -63,7 +63,7 @@ public final class ShellCommand implements Callable<Integer> {
       throw new IllegalStateException("internal error: the command must be run through picocli");
     }
     CommandLine commands = own.root().commandLine();
-    List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now
+    var _ = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {
         try (StandardInput script = StandardInput.openScript()) {

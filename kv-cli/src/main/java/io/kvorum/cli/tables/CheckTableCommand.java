@@ -82,14 +82,13 @@ final class CheckTableCommand implements Callable<Integer> {
         for (Rows.UniqueValue value : values.apply(row)) {
           firstRows
               .putIfAbsent(value.bytes(), row.keyText())
-              .ifPresent(
-                  first ->
-                      report.found(
-                          new Defect(
-                              Defect.Kind.DUPLICATE,
-                              "on " + String.join(", ", unique),
-                              first,
-                              row.keyText())));
+              .ifPresent(first ->
+                  report.found(
+                      new Defect(
+                          Defect.Kind.DUPLICATE,
+                          "on " + String.join(", ", unique),
+                          first,
+                          row.keyText())));
         }
       }
     } catch (IOException e) {

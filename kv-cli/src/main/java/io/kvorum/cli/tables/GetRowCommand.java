@@ -39,9 +39,8 @@ final class GetRowCommand implements Callable<Integer> {
       options.terminal().print(TableOptions.shown(row.fields()));
     } else {
       row.fields()
-          .forEach(
-              (field, value) ->
-                  options.terminal().print(Shown.text(field) + ": " + TableOptions.shown(value)));
+          .forEach((field, value) ->
+              options.terminal().print(Shown.text(field) + ": " + TableOptions.shown(value)));
     }
     Expiries.describe(table.expireAt(row.key()))
         .ifPresent(when -> options.terminal().say("the row " + when));

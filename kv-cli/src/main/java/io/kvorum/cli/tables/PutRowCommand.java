@@ -99,10 +99,9 @@ final class PutRowCommand implements Callable<Integer> {
   private static String lacking(Rows table, Map<String, Object> given) {
     String names =
         table.description().fields().stream()
-            .filter(
-                field ->
-                    !given.containsKey(field.name())
-                        && field.formerNames().stream().noneMatch(given::containsKey))
+            .filter(field ->
+                !given.containsKey(field.name())
+                    && field.formerNames().stream().noneMatch(given::containsKey))
             .map(Description.Field::name)
             .collect(Collectors.joining(", "));
     return names.isEmpty() ? "" : ", with the default or null for " + names;

@@ -25,16 +25,16 @@ public final class JsonObject {
   }
 
   private static @Nullable Object tree(@Nullable Object value) {
-    if (value instanceof JsonObject object) {
-      return tree(object.fields);
-    } else if (value instanceof Map<?, ?> map) {
-      Map<Object, Object> copy = new LinkedHashMap<>();
-      map.forEach((name, field) -> copy.put(name, tree(field)));
-      return copy;
-    } else if (value instanceof List<?> list) {
-      return list.stream().map(JsonObject::tree).toList();
-    }
-    return value instanceof Instant ? value.toString() : value;
+    return switch (value) {
+      case JsonObject object -> tree(object.fields);
+      case Map<?, ?> map -> {
+        Map<Object, Object> copy = new LinkedHashMap<>();
+        map.forEach((name, field) -> copy.put(name, tree(field)));
+        yield copy;
+      }
+      case List<?> list -> list.stream().map(JsonObject::tree).toList();
+      case null, default -> value instanceof Instant ? value.toString() : value;
+    };
   }
 
   /** One line for a terminal. */

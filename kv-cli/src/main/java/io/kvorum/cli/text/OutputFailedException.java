@@ -32,7 +32,7 @@ public final class OutputFailedException extends RuntimeException {
       Pipe pipe = Pipe.open();
       try (Pipe.SinkChannel in = pipe.sink()) {
         pipe.source().close();
-        int unused = in.write(ByteBuffer.allocate(1));
+        var _ = in.write(ByteBuffer.allocate(1));
       }
     } catch (IOException e) {
       return String.valueOf(e.getMessage());

@@ -44,22 +44,21 @@ public final class Shown {
   public static String text(String text) {
     StringBuilder shown = new StringBuilder(text.length() + 8);
     text.codePoints()
-        .forEach(
-            each -> {
-              switch (each) {
-                case '\\' -> shown.append("\\\\");
-                case '\n' -> shown.append("\\n");
-                case '\r' -> shown.append("\\r");
-                case '\t' -> shown.append("\\t");
-                default -> {
-                  if (isObeyed(each)) {
-                    shown.append(escape(each));
-                  } else {
-                    shown.appendCodePoint(each);
-                  }
-                }
+        .forEach(each -> {
+          switch (each) {
+            case '\\' -> shown.append("\\\\");
+            case '\n' -> shown.append("\\n");
+            case '\r' -> shown.append("\\r");
+            case '\t' -> shown.append("\\t");
+            default -> {
+              if (isObeyed(each)) {
+                shown.append(escape(each));
+              } else {
+                shown.appendCodePoint(each);
               }
-            });
+            }
+          }
+        });
     return shown.toString();
   }
 
@@ -112,14 +111,13 @@ public final class Shown {
     }
     StringBuilder shown = new StringBuilder(json.length() + 8);
     json.codePoints()
-        .forEach(
-            each -> {
-              if (isObeyed(each) && each != '\n') {
-                shown.append(escape(each));
-              } else {
-                shown.appendCodePoint(each);
-              }
-            });
+        .forEach(each -> {
+          if (isObeyed(each) && each != '\n') {
+            shown.append(escape(each));
+          } else {
+            shown.appendCodePoint(each);
+          }
+        });
     return shown.toString();
   }
 

@@ -38,7 +38,7 @@ public record Terminal(PrintWriter out, PrintWriter err, Advice advice) {
    * many containers, the writer uses UTF-8, because question marks in place of letters would change
    * the text.
    *
-   * @param property names the encoding, from Java 19 on
+   * @param property names the encoding
    */
   public static PrintWriter writer(OutputStream out, String property) {
     return new PrintWriter(new OutputStreamWriter(out, charset(property)), true);
@@ -46,7 +46,7 @@ public record Terminal(PrintWriter out, PrintWriter err, Advice advice) {
 
   /** The encoding of the terminal, as {@link #writer} finds it. */
   public static Charset charset(String property) {
-    String name = System.getProperty(property, System.getProperty("native.encoding", "UTF-8"));
+    String name = System.getProperty(property, "UTF-8");
     Charset charset = Charset.isSupported(name) ? Charset.forName(name) : UTF_8;
     return charset.equals(US_ASCII) ? UTF_8 : charset;
   }

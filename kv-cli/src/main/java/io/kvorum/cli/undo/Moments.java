@@ -69,7 +69,7 @@ final class Moments implements AutoCloseable {
     if (backups == null) {
       return after(moment);
     } else if (moment != MvccStore.LATEST) {
-      long unused = cluster.timestampOf(range, moment); // refuses the future
+      var _ = cluster.timestampOf(range, moment); // refuses the future
     }
     BackupState state = restore(backups, moment);
     if (isExact && state.restored().end() < moment) {
@@ -111,7 +111,7 @@ final class Moments implements AutoCloseable {
     restored.add(state);
     ScheduledExecutorService meter = Executors.newSingleThreadScheduledExecutor();
     try (Progress progress = new Progress("restoring", "MiB", -1)) {
-      Future<?> unused =
+      Future<?> _ =
           meter.scheduleWithFixedDelay(
               () -> progress.reached(new RunFolder(dir, true).bytes() >> 20),
               1,

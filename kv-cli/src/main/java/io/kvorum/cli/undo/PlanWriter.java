@@ -68,14 +68,13 @@ final class PlanWriter {
   void write(PlanFile plan, Consumer<Transaction> check, Predicate<byte[]> isRow)
       throws IOException {
     this.check = check;
-    plan.forEach(
-        (change, value) -> {
-          if (isRow.test(change.key()) != writesRows) {
-            flush(); // a commit counts as rows or as keys
-            writesRows = !writesRows;
-          }
-          add(change, value);
-        });
+    plan.forEach((change, value) -> {
+      if (isRow.test(change.key()) != writesRows) {
+        flush(); // a commit counts as rows or as keys
+        writesRows = !writesRows;
+      }
+      add(change, value);
+    });
     flush();
   }
 
@@ -130,11 +129,10 @@ final class PlanWriter {
     return new InputStream() {
       @Override
       public int read() {
-        return kv.transact(
-            tx -> {
-              check.accept(tx);
-              return -1;
-            });
+        return kv.transact(tx -> {
+          check.accept(tx);
+          return -1;
+        });
       }
 
       @Override

@@ -146,12 +146,10 @@ final class TableUndo {
 
   /** Compares the states, and returns whether anything must be written. */
   boolean plan(Preview preview, Progress progress) throws IOException {
-    compare(
-        finding -> {
-          preview.add(
-              finding, rows.filter(all -> all.range().contains(finding.key())).orElse(null));
-          progress.reached(preview.keys());
-        });
+    compare(finding -> {
+      preview.add(finding, rows.filter(all -> all.range().contains(finding.key())).orElse(null));
+      progress.reached(preview.keys());
+    });
     if (reversal.mismatch().isPresent()) {
       return comparison.overwrites();
     } else if (changes > 0 || reversal.changesSchema()) {
@@ -197,12 +195,11 @@ final class TableUndo {
     try (PlanFile plan = new PlanFile(file)) {
       reversal.close();
       try {
-        compare(
-            finding -> {
-              if (finding.verdict().writes()) {
-                plan.add(finding);
-              }
-            });
+        compare(finding -> {
+          if (finding.verdict().writes()) {
+            plan.add(finding);
+          }
+        });
       } catch (IOException | RuntimeException e) {
         reversal.abandon();
         throw e;
@@ -223,15 +220,14 @@ final class TableUndo {
         rows.map(all -> new UniqueValues(all, oldIndexes, closure != Closure.OPEN)).orElse(null);
     changes = 0;
     kept = 0;
-    walk(
-        finding -> {
-          changes += finding.verdict().writes() ? 1 : 0;
-          kept += isNewerData(finding) && !isBackfill(finding.key()) ? 1 : 0;
-          if (unique != null) {
-            unique.add(finding);
-          }
-          visitor.visit(finding);
-        });
+    walk(finding -> {
+      changes += finding.verdict().writes() ? 1 : 0;
+      kept += isNewerData(finding) && !isBackfill(finding.key()) ? 1 : 0;
+      if (unique != null) {
+        unique.add(finding);
+      }
+      visitor.visit(finding);
+    });
     Optional<String> mismatch = reversal.mismatch();
     if (mismatch.isPresent() && !comparison.overwrites()) {
       if (changes > 0) {

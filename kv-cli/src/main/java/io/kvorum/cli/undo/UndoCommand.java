@@ -151,7 +151,7 @@ public final class UndoCommand implements Callable<Integer> {
       throw new InvalidInputException("there is no backup at " + folder);
     }
     RunFolder scratch = RunFolder.temporaryIn(tempDir, "kv-undo");
-    try (Cleanup unused = Cleanup.ofFolder(scratch);
+    try (var _ = Cleanup.ofFolder(scratch);
         ImportedKeys imported = journal == null ? null : new ImportedKeys(journal, before);
         RunningMember cluster = keySpace.toRunning("kv undo")) {
       CommandStore store = cluster.store().withTimeout(TIMEOUT);

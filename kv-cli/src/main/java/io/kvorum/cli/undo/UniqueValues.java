@@ -83,25 +83,24 @@ final class UniqueValues {
   private String describe(Set<Long> clashing, Replay replay) throws IOException {
     Map<Long, String> firstRows = new HashMap<>();
     List<String> pairs = new ArrayList<>();
-    replay.walk(
-        finding -> {
-          Version result = resultOf(finding);
-          if (result == null) {
-            return;
-          }
-          Rows.Row row = rows.row(result.entry());
-          for (Rows.UniqueValue value : row.uniqueValues()) {
-            long fingerprint = fingerprint(value);
-            String first =
-                clashing.contains(fingerprint)
-                    ? firstRows.putIfAbsent(fingerprint, row.keyText())
-                    : null;
-            if (first != null) {
-              pairs.add("rows " + first + " and " + row.keyText() + " in index " + value.index());
-              clashing.remove(fingerprint);
-            }
-          }
-        });
+    replay.walk(finding -> {
+      Version result = resultOf(finding);
+      if (result == null) {
+        return;
+      }
+      Rows.Row row = rows.row(result.entry());
+      for (Rows.UniqueValue value : row.uniqueValues()) {
+        long fingerprint = fingerprint(value);
+        String first =
+            clashing.contains(fingerprint)
+                ? firstRows.putIfAbsent(fingerprint, row.keyText())
+                : null;
+        if (first != null) {
+          pairs.add("rows " + first + " and " + row.keyText() + " in index " + value.index());
+          clashing.remove(fingerprint);
+        }
+      }
+    });
     return Shown.sentence(String.join("; ", pairs));
   }
 

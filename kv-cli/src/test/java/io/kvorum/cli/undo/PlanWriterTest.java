@@ -44,14 +44,13 @@ final class PlanWriterTest {
         kv.delete(key);
         PlanWriter writer =
             new PlanWriter(new CommandStore(kv), overwrites, System::currentTimeMillis, progress);
-        assertThatThrownBy(
-                () ->
-                    writer.write(
-                        plan,
-                        tx -> {
-                          throw new KvException("taken over");
-                        },
-                        false))
+        assertThatThrownBy(() ->
+                writer.write(
+                    plan,
+                    tx -> {
+                      throw new KvException("taken over");
+                    },
+                    false))
             .hasMessageContaining("taken over");
         assertThat(kv.getAll(List.of(key))).isEmpty();
         writer.write(plan, tx -> {}, false);

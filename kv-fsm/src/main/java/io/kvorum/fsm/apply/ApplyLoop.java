@@ -141,12 +141,11 @@ public final class ApplyLoop {
       applyQueued(false);
     } else if (!isRequested.getAndSet(true)) {
       try {
-        worker.execute(
-            () -> {
-              applying.lock();
-              isRequested.set(false);
-              applyQueued(true);
-            });
+        worker.execute(() -> {
+          applying.lock();
+          isRequested.set(false);
+          applyQueued(true);
+        });
       } catch (RejectedExecutionException closed) {
         // the close has refused the entry
       }

@@ -5,9 +5,7 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.wire.Commands;
-import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
-import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +58,7 @@ public final class LogReplay implements AutoCloseable {
     LogPosition next = new LogPosition(term, store.appliedPosition().index() + 1);
     try (EntryBatch batch = new EntryBatch(store)) {
       ByteString command = Commands.of(fork);
-      List<Outcome> unused = batch.carryOut(next, command, Commands.decode(command));
+      var _ = batch.carryOut(next, command, Commands.decode(command));
       batch.backdateFork(parentTs);
       batch.commit();
     }
@@ -95,7 +93,7 @@ public final class LogReplay implements AutoCloseable {
     }
     ByteString command = entry.command();
     if (command == null) {
-      List<Outcome> unused = open.carryOut(next, null, null);
+      var _ = open.carryOut(next, null, null);
     } else if (!open.carryOut(next, command, upTo)) {
       return false;
     }

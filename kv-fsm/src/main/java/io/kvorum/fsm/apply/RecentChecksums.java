@@ -90,11 +90,10 @@ public final class RecentChecksums {
       return Optional.empty();
     }
     return LongStream.of(STRIDES)
-        .map(
-            stride -> {
-              long lowest = Math.max(Math.max(index, first), last - SLOTS * stride + 1);
-              return (lowest + stride - 1) / stride * stride;
-            })
+        .map(stride -> {
+          long lowest = Math.max(Math.max(index, first), last - SLOTS * stride + 1);
+          return (lowest + stride - 1) / stride * stride;
+        })
         .boxed()
         .min(Long::compare)
         .flatMap(this::at);

@@ -33,7 +33,7 @@ public record TwinStore(CheckpointableStore store, Log log) {
           throw new IOException(
               "cannot replay the Raft log: entry " + next + " is not in the log any more");
         }
-        boolean unused = replay.add(entry);
+        var _ = replay.add(entry);
       }
       replay.finish();
     }

@@ -266,7 +266,7 @@ public final class CheckpointExport {
       throws IOException {
     CheckpointStorage checkpoints = new CheckpointStorage();
     checkpoints.init(stateMachineDir, tmpDir);
-    Checkpoint unused = checkpoints.write(store);
+    var _ = checkpoints.write(store);
   }
 
   /** The position that a copy holds, by its name; empty if that is no name of a copy. */
@@ -363,7 +363,7 @@ public final class CheckpointExport {
           n = in.readNBytes(buffer, 0, BUFFER_BYTES)) {
         sha256.update(buffer, 0, n);
         for (ByteBuffer rest = ByteBuffer.wrap(buffer, 0, n); rest.hasRemaining(); ) {
-          int unused = out.write(rest);
+          var _ = out.write(rest);
         }
         out.force(false); // little by little: the log's own fsyncs wait behind this one
         check(cancel);

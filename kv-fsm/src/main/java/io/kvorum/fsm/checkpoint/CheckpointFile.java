@@ -30,10 +30,9 @@ public final class CheckpointFile {
   /** The files of the newest checkpoint. */
   static List<CheckpointFile> newest(CheckpointStorage storage, BooleanSupplier installing) {
     return storage.newest().stream()
-        .flatMap(
-            newest ->
-                newest.manifest().files().stream()
-                    .map(entry -> new CheckpointFile(storage, installing, newest, entry)))
+        .flatMap(newest ->
+            newest.manifest().files().stream()
+                .map(entry -> new CheckpointFile(storage, installing, newest, entry)))
         .toList();
   }
 
@@ -52,7 +51,7 @@ public final class CheckpointFile {
   public Optional<String> damage() {
     try {
       if (entry.equals(checkpoint.manifest().files().get(0))) { // once for all files
-        CheckpointManifest unused = CheckpointManifest.read(checkpoint.dir());
+        var _ = CheckpointManifest.read(checkpoint.dir());
       }
       new CheckpointManifest(checkpoint.position(), List.of(entry)).verify(checkpoint.dir());
       return Optional.empty();

@@ -307,7 +307,7 @@ public final class CheckpointStorage implements StateMachineStorage {
       return;
     }
     DurableFiles.sync(unfinished.resolve(CheckpointManifest.FILE_NAME));
-    Path unused = finish(unfinished, manifest.position());
+    var _ = finish(unfinished, manifest.position());
   }
 
   private Path finish(Path unfinished, LogPosition position) throws IOException {

@@ -196,21 +196,20 @@ public final class Checkpointer {
       return;
     }
     try {
-      worker.execute(
-          () -> {
-            cutWaits.set(false);
-            if (turn.tryLock()) { // else a checkpoint is being taken or installed, which cuts it
-              try {
-                if (!closed && !paused && loop.failure() == null) {
-                  cutLog();
-                }
-              } catch (RuntimeException | Error e) {
-                StoreFailedException unused = fail(e);
-              } finally {
-                turn.unlock();
-              }
+      worker.execute(() -> {
+        cutWaits.set(false);
+        if (turn.tryLock()) { // else a checkpoint is being taken or installed, which cuts it
+          try {
+            if (!closed && !paused && loop.failure() == null) {
+              cutLog();
             }
-          });
+          } catch (RuntimeException | Error e) {
+            var _ = fail(e);
+          } finally {
+            turn.unlock();
+          }
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("skipping the log purge, because the replica is closing", e);
     }
@@ -220,27 +219,26 @@ public final class Checkpointer {
   void takeDue() {
     due = true;
     try {
-      worker.execute(
-          () -> {
-            try {
-              awaitTurn(TURN_TIMEOUT_MILLIS);
-              try {
-                if (!closed && loop.failure() == null) {
-                  write();
-                }
-              } finally {
-                turn.unlock();
-              }
-              cutLog();
-            } catch (IOException e) {
-              LOG.info("could not take a checkpoint (will retry): {}", DiskError.reason(e));
-              growth.postpone();
-            } catch (RuntimeException | Error e) {
-              StoreFailedException unused = fail(e); // no caller would hear of the failure here
-            } finally {
-              due = false;
+      worker.execute(() -> {
+        try {
+          awaitTurn(TURN_TIMEOUT_MILLIS);
+          try {
+            if (!closed && loop.failure() == null) {
+              write();
             }
-          });
+          } finally {
+            turn.unlock();
+          }
+          cutLog();
+        } catch (IOException e) {
+          LOG.info("could not take a checkpoint (will retry): {}", DiskError.reason(e));
+          growth.postpone();
+        } catch (RuntimeException | Error e) {
+          var _ = fail(e); // no caller would hear of the failure here
+        } finally {
+          due = false;
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("skipping the checkpoint, because the replica is closing", e);
     }
@@ -330,7 +328,7 @@ public final class Checkpointer {
                   new UnavailableException(
                       "no checkpoint was taken within " + timeoutMillis + " ms: " + why, null));
             });
-    var unused = taken.whenComplete((position, error) -> LockSupport.unpark(timer));
+    var _ = taken.whenComplete((position, error) -> LockSupport.unpark(timer));
     Daemons.start(
         "kvorum-checkpoint-now",
         () -> {
@@ -356,7 +354,7 @@ public final class Checkpointer {
    * files on the disk that the store has replaced.
    */
   public void renew() throws IOException {
-    Optional<LogPosition> unused = take(TURN_TIMEOUT_MILLIS);
+    var _ = take(TURN_TIMEOUT_MILLIS);
     awaitTurn(TURN_TIMEOUT_MILLIS);
     try {
       if (!closed && !paused) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.checkpoint;
 
-import io.kvorum.api.internal.call.Mutex;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +20,7 @@ final class HeldCheckpoints {
 
   private final BooleanSupplier room;
   private final Runnable onLetGo;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private final List<HeldCheckpoint> held = new ArrayList<>();
@@ -37,34 +36,34 @@ final class HeldCheckpoints {
   }
 
   void add(HeldCheckpoint one) {
-    try (var alone = mutex.hold()) {
+    synchronized (mutex) {
       held.add(one);
     }
     checkRoom();
   }
 
   void remove(HeldCheckpoint one) {
-    try (var alone = mutex.hold()) {
+    synchronized (mutex) {
       held.remove(one);
     }
   }
 
   boolean contains(HeldCheckpoint one) {
-    try (var alone = mutex.hold()) {
+    synchronized (mutex) {
       return held.contains(one);
     }
   }
 
   /** Whether a checkpoint is being copied. */
   boolean isBeingCopied(Path checkpoint) {
-    try (var alone = mutex.hold()) {
+    synchronized (mutex) {
       return held.stream().anyMatch(each -> each.isBeingCopied() && each.dir().equals(checkpoint));
     }
   }
 
   /** The first entry of the log that has to stay; the highest number if none has. */
   long firstKept() {
-    try (var alone = mutex.hold()) {
+    synchronized (mutex) {
       return held.stream().mapToLong(HeldCheckpoint::firstKept).min().orElse(Long.MAX_VALUE);
     }
   }
@@ -72,7 +71,7 @@ final class HeldCheckpoints {
   /** Releases all holds when the disk has no room for them. */
   void checkRoom() {
     boolean roomy = room.getAsBoolean();
-    try (var alone = mutex.hold()) {
+    synchronized (mutex) {
       if (roomy) {
         full = false;
         return;

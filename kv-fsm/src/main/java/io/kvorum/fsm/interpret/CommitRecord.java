@@ -127,7 +127,7 @@ final class CommitRecord {
    */
   static List<RecordedCommit> decode(KeyValue record, long above, Predicate<Change> isWanted) {
     Map<Long, List<Change>> changes = new LinkedHashMap<>();
-    boolean unused =
+    boolean _ =
         allMatch(
             record,
             above,

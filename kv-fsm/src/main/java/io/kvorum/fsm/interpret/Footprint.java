@@ -142,20 +142,20 @@ public final class Footprint {
    * Whether a request may give a value an expiry. Cheap enough for each request that is applied.
    */
   public static boolean maySetExpiry(Request request) {
-    if (request instanceof Request.Once once) {
-      return maySetExpiry(once.request());
-    } else if (request instanceof Request.Write write) {
-      return setExpiry(write.mutations(), write.updates());
-    } else if (request instanceof Request.OnePhase onePhase) {
-      return setExpiry(onePhase.transaction().mutations(), onePhase.transaction().updates());
-    } else if (request instanceof Request.Prepare prepare) {
-      return setExpiry(prepare.transaction().mutations(), prepare.transaction().updates());
-    }
-    return !(request instanceof Request.Lease
-        || request instanceof Request.DeletePrefix
-        || request instanceof Request.Clock
-        || request instanceof Request.Watermark
-        || NO_KEY.equals(KINDS.get(request.getClass())));
+    return switch (request) {
+      case Request.Once once -> maySetExpiry(once.request());
+      case Request.Write write -> setExpiry(write.mutations(), write.updates());
+      case Request.OnePhase onePhase ->
+          setExpiry(onePhase.transaction().mutations(), onePhase.transaction().updates());
+      case Request.Prepare prepare ->
+          setExpiry(prepare.transaction().mutations(), prepare.transaction().updates());
+      default ->
+          !(request instanceof Request.Lease
+              || request instanceof Request.DeletePrefix
+              || request instanceof Request.Clock
+              || request instanceof Request.Watermark
+              || NO_KEY.equals(KINDS.get(request.getClass())));
+    };
   }
 
   private static boolean setExpiry(List<Mutation> mutations, List<Update> updates) {

@@ -181,65 +181,48 @@ public final class Interpreter {
   /** Carries out a request without its session. */
   private Outcome carryOut(LogPosition position, Request request, long now) {
     try {
-      if (request instanceof Request.Write write) {
-        return write.updates().isEmpty() ? write(write, now) : update(write, now);
-      } else if (request instanceof Request.DeletePrefix delete) {
-        return deletePrefix(delete, now);
-      } else if (request instanceof Request.OnePhase onePhase) {
-        return onePhase(onePhase, now);
-      } else if (request instanceof Request.Prepare prepare) {
-        return prepare(prepare, now);
-      } else if (request instanceof Request.Commit commit) {
-        return transactions.commit(commit.id(), now);
-      } else if (request instanceof Request.Decide decide) {
-        return transactions.decide(decide, now);
-      } else if (request instanceof Request.Abort abort) {
-        return transactions.abort(abort.id(), now);
-      } else if (request instanceof Request.Settled settled) {
-        return transactions.settled(settled.ids(), now);
-      } else if (request instanceof Request.Routes routes) {
-        return routes(routes, now);
-      } else if (request instanceof Request.HandOver handOver) {
-        return handOver(handOver, now);
-      } else if (request instanceof Request.Lease lease) {
-        return leases.carryOut(lease.batch(), position.term(), now);
-      } else if (request instanceof Request.Received received) {
-        return received(received, now);
-      } else if (request instanceof Request.OpenSession open) {
-        return sessions.open(open, now);
-      } else if (request instanceof Request.KeepAlive keepAlive) {
-        return sessions.keepAlive(keepAlive.session(), now);
-      } else if (request instanceof Request.CloseSession close) {
-        return sessions.close(close.session(), now);
-      } else if (request instanceof Request.Watermark watermark) {
-        return watermark(watermark.minRetainedTs(), now);
-      } else if (request instanceof Request.Clock clock) {
-        return clock(clock, position.term(), now);
-      } else if (request instanceof Request.RaiseLevel raise) {
-        return raiseLevel(raise.level(), now);
-      } else if (request instanceof Request.BeginHistory begin) {
-        return Lineage.begin(batch, begin, position, now);
-      } else if (request instanceof Request.Upload upload) {
-        return uploads.add(upload, now);
-      } else if (request instanceof Request.UploadParts upload) {
-        return uploads.addBlobs(
-            upload.upload(), upload.first(), upload.parts(), upload.idleMillis(), now);
-      } else if (request instanceof Request.FinishUpload finish) {
-        return uploads.finish(finish, now);
-      } else if (request instanceof Request.ReplaceUpload replace) {
-        return uploads.replace(replace, now);
-      } else if (request instanceof Request.AbortUpload abort) {
-        return uploads.abort(abort.upload(), now);
-      } else if (request instanceof Request.Staged staged) {
-        Request inner = uploads.take(staged, now);
-        return inner == null ? new Outcome.UploadUnknown() : carryOut(position, inner, now);
-      } else if (request instanceof Request.ReadLeaseHolders holders) {
-        return HoldersRecord.replace(batch, holders, position.term(), now);
-      } else if (request instanceof Request.Fence) {
-        return new Outcome.Fenced(); // as the outcome of its sequence it does what it is for
-      }
-      throw new IllegalArgumentException(
-          "internal error: a request is nested inside another request: " + request);
+      return switch (request) {
+        case Request.Write write ->
+            write.updates().isEmpty() ? write(write, now) : update(write, now);
+        case Request.DeletePrefix delete -> deletePrefix(delete, now);
+        case Request.OnePhase onePhase -> onePhase(onePhase, now);
+        case Request.Prepare prepare -> prepare(prepare, now);
+        case Request.Commit commit -> transactions.commit(commit.id(), now);
+        case Request.Decide decide -> transactions.decide(decide, now);
+        case Request.Abort abort -> transactions.abort(abort.id(), now);
+        case Request.Settled settled -> transactions.settled(settled.ids(), now);
+        case Request.Routes routes -> routes(routes, now);
+        case Request.HandOver handOver -> handOver(handOver, now);
+        case Request.Lease lease -> leases.carryOut(lease.batch(), position.term(), now);
+        case Request.Received received -> received(received, now);
+        case Request.OpenSession open -> sessions.open(open, now);
+        case Request.KeepAlive keepAlive -> sessions.keepAlive(keepAlive.session(), now);
+        case Request.CloseSession close -> sessions.close(close.session(), now);
+        case Request.Watermark watermark -> watermark(watermark.minRetainedTs(), now);
+        case Request.Clock clock -> clock(clock, position.term(), now);
+        case Request.RaiseLevel raise -> raiseLevel(raise.level(), now);
+        case Request.BeginHistory begin -> Lineage.begin(batch, begin, position, now);
+        case Request.Upload upload -> uploads.add(upload, now);
+        case Request.UploadParts upload ->
+            uploads.addBlobs(
+                upload.upload(), upload.first(), upload.parts(), upload.idleMillis(), now);
+        case Request.FinishUpload finish -> uploads.finish(finish, now);
+        case Request.ReplaceUpload replace -> uploads.replace(replace, now);
+        case Request.AbortUpload abort -> uploads.abort(abort.upload(), now);
+        case Request.Staged staged -> {
+          Request inner = uploads.take(staged, now);
+          yield inner == null ? new Outcome.UploadUnknown() : carryOut(position, inner, now);
+        }
+        case Request.ReadLeaseHolders holders ->
+            HoldersRecord.replace(batch, holders, position.term(), now);
+        case Request.Fence _ ->
+            // as the outcome of its sequence it does what it is for
+            new Outcome.Fenced();
+        default ->
+            throw new IllegalArgumentException(
+                "internal error: a request is nested inside another request: " + request);
+      };
+
     } catch (InvalidArgumentException e) {
       return new Outcome.Invalid(String.valueOf(e.getMessage()));
     }

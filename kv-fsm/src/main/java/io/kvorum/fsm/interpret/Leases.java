@@ -155,18 +155,16 @@ final class Leases {
     } else if (kept == null && !leaves && lease.keys >= InterpreterLimits.LEASE_KEYS) {
       return StepResult.invalid(step.entry(), "the lease has " + lease.keys + " keys, the limit");
     }
-    if (step instanceof LeaseStep.Acquire acquire) {
-      return grants(commit).acquire(lease, acquire);
-    } else if (step instanceof LeaseStep.Keep keep) {
-      return grants(commit).keep(lease, keep);
-    } else if (step instanceof LeaseStep.Release release) {
-      return grants(commit).release(release);
-    } else if (step instanceof LeaseStep.Announce announce) {
-      return kept == null || Arrays.equals(kept.key(), announce.key())
-          ? StepResult.of(step.entry(), announce(commit, lease, announce))
-          : StepResult.invalid(step.entry(), "the entry has another key");
-    }
-    return StepResult.of(step.entry(), withdraw(commit, (LeaseStep.Withdraw) step));
+    return switch (step) {
+      case LeaseStep.Acquire acquire -> grants(commit).acquire(lease, acquire);
+      case LeaseStep.Keep keep -> grants(commit).keep(lease, keep);
+      case LeaseStep.Release release -> grants(commit).release(release);
+      case LeaseStep.Announce announce ->
+          kept == null || Arrays.equals(kept.key(), announce.key())
+              ? StepResult.of(step.entry(), announce(commit, lease, announce))
+              : StepResult.invalid(step.entry(), "the entry has another key");
+      case LeaseStep.Withdraw withdraw -> StepResult.of(step.entry(), withdraw(commit, withdraw));
+    };
   }
 
   /* The keys that the group must hold for a step. */
@@ -315,7 +313,7 @@ final class Leases {
       for (byte[] key : keys) {
         Attachment attachment =
             LockKeys.SEATS.contains(key) == seats ? commit.attachment(key) : null;
-        boolean unused = attachment != null && free(commit, attachment);
+        var _ = attachment != null && free(commit, attachment);
       }
     }
     for (LeaseRecord lease : leases) {

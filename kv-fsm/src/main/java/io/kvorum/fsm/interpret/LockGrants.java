@@ -148,7 +148,7 @@ final class LockGrants {
     }
     keys.forEach(commit::delete);
     if (own >= 0 && batch.getRecord(unsettledKey(step.lock())) != null) {
-      boolean unused = serveQueue(step.lock());
+      var _ = serveQueue(step.lock());
     }
     return StepResult.of(step.entry(), Kind.DONE);
   }

@@ -204,11 +204,10 @@ public final class SessionRenewal {
       }
     }
 
-    steps.forEach(
-        (time, renewals) -> {
-          requests.add(new Request.Clock(LogTime.ofMillis(time), kind));
-          requests.addAll(renewals);
-        });
+    steps.forEach((time, renewals) -> {
+      requests.add(new Request.Clock(LogTime.ofMillis(time), kind));
+      requests.addAll(renewals);
+    });
     return new Walk(start, requests);
   }
 

@@ -231,11 +231,10 @@ public final class StateReads {
 
   private static Optional<Routes> catalog(StoreReader store, byte[] key) {
     return Optional.ofNullable(store.getRecord(key))
-        .map(
-            record ->
-                new Routes(
-                    ByteBuffer.wrap(record).getLong(),
-                    Arrays.copyOfRange(record, Long.BYTES, record.length)));
+        .map(record ->
+            new Routes(
+                ByteBuffer.wrap(record).getLong(),
+                Arrays.copyOfRange(record, Long.BYTES, record.length)));
   }
 
   /** The state of a two-phase transaction; empty if it is unknown or forgotten. */

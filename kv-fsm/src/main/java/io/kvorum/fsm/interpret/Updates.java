@@ -50,6 +50,7 @@ final class Updates {
    * @throws InvalidArgumentException if a value is no number, a sum overflows, or a key has a
    *     mutation too
    */
+  @SuppressWarnings("ReferenceEquality")
   Effect of(List<Mutation> mutations, List<Update> updates, long now) {
     Set<ByteBuffer> written = new HashSet<>();
     mutations.forEach(mutation -> written.add(ByteBuffer.wrap(mutation.key())));

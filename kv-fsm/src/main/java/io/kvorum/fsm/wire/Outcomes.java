@@ -130,38 +130,27 @@ public final class Outcomes {
 
   static OutcomeProto toProto(Outcome outcome) {
     OutcomeProto.Builder proto = OutcomeProto.newBuilder();
-    if (outcome instanceof Outcome.Committed committed) {
-      proto.setCommittedTs(committed.commitTs());
-    } else if (outcome instanceof Outcome.Updated updated) {
-      proto.setUpdated(
-          UpdatedProto.newBuilder()
-              .setCommitTs(updated.commitTs())
-              .setHasWritten(updated.hasWritten())
-              .addAllNumbers(updated.numbers()));
-    } else if (outcome instanceof Outcome.Unmet unmet) {
-      proto.setUnmet(toProto(unmet));
-    } else if (outcome instanceof Outcome.Conflict conflict) {
-      proto.setConflict(toProto(conflict));
-    } else if (outcome instanceof Outcome.Invalid invalid) {
-      proto.setInvalid(invalid.why());
-    } else if (outcome instanceof Outcome.Duplicate duplicate) {
-      proto.setDuplicate(toProto(duplicate));
-    } else if (outcome instanceof Outcome.Leased leased) {
-      proto.setLease(LeaseWire.toProto(leased.reply()));
-    } else if (outcome instanceof Outcome.Fenced) {
-      proto.setFenced(true);
-    } else if (outcome instanceof Outcome.SessionUnknown) {
-      proto.setSessionUnknown(true);
-    } else if (outcome instanceof Outcome.UploadUnknown) {
-      proto.setUploadUnknown(true);
-    } else if (outcome instanceof Outcome.UploadsOpen open) {
-      proto.setUploadsOpen(open.count());
-    } else if (outcome instanceof Outcome.NotHeld notHeld) {
-      proto.setNotHeld(UnsafeByteOperations.unsafeWrap(notHeld.key()));
-    } else if (outcome instanceof Outcome.SequenceForgotten forgotten) {
-      proto.setSequenceForgotten(forgotten.oldest());
-    } else {
-      transaction(outcome, proto);
+    switch (outcome) {
+      case Outcome.Committed committed -> proto.setCommittedTs(committed.commitTs());
+      case Outcome.Updated updated ->
+          proto.setUpdated(
+              UpdatedProto.newBuilder()
+                  .setCommitTs(updated.commitTs())
+                  .setHasWritten(updated.hasWritten())
+                  .addAllNumbers(updated.numbers()));
+      case Outcome.Unmet unmet -> proto.setUnmet(toProto(unmet));
+      case Outcome.Conflict conflict -> proto.setConflict(toProto(conflict));
+      case Outcome.Invalid invalid -> proto.setInvalid(invalid.why());
+      case Outcome.Duplicate duplicate -> proto.setDuplicate(toProto(duplicate));
+      case Outcome.Leased leased -> proto.setLease(LeaseWire.toProto(leased.reply()));
+      case Outcome.Fenced _ -> proto.setFenced(true);
+      case Outcome.SessionUnknown _ -> proto.setSessionUnknown(true);
+      case Outcome.UploadUnknown _ -> proto.setUploadUnknown(true);
+      case Outcome.UploadsOpen open -> proto.setUploadsOpen(open.count());
+      case Outcome.NotHeld notHeld ->
+          proto.setNotHeld(UnsafeByteOperations.unsafeWrap(notHeld.key()));
+      case Outcome.SequenceForgotten forgotten -> proto.setSequenceForgotten(forgotten.oldest());
+      default -> transaction(outcome, proto);
     }
     return proto.build();
   }
@@ -257,9 +246,7 @@ public final class Outcomes {
               RequestDecoder.toId(outcome.getLocked().getHolder()));
       case ALREADY_COMMITTED_TS -> new Outcome.AlreadyCommitted(outcome.getAlreadyCommittedTs());
       case ALREADY_ABORTED -> new Outcome.AlreadyAborted();
-      case DUPLICATE -> {
-        yield toDuplicate(outcome.getDuplicate());
-      }
+      case DUPLICATE -> toDuplicate(outcome.getDuplicate());
       case PREPARED_TS -> new Outcome.Prepared(outcome.getPreparedTs(), outcome.getLifeMillis());
       case ABORTED_TS -> new Outcome.Aborted(outcome.getAbortedTs());
       case NOT_PREPARED -> new Outcome.NotPrepared();

@@ -51,7 +51,7 @@ final class PlainPuts {
   static @Nullable Command decode(ByteString bytes) {
     CodedInputStream in = bytes.newCodedInput();
     try {
-      int unused = in.pushLimit(bytes.size()); // so that no length reaches beyond the bytes
+      var _ = in.pushLimit(bytes.size()); // so that no length reaches beyond the bytes
       return command(in);
     } catch (IOException e) {
       return null;

@@ -134,50 +134,53 @@ final class RequestEncoder {
 
   /** Sets the fields of an upload request; false for any other request. */
   private static boolean upload(Request request, RequestProto.Builder proto) {
-    if (request instanceof Request.Upload upload) {
-      UploadProto.Builder chunks =
-          UploadProto.newBuilder()
-              .setUpload(upload.upload())
-              .setFirst(upload.first())
-              .setIdleMillis(upload.idleMillis());
-      for (byte[] chunk : upload.chunks()) {
-        chunks.addChunks(UnsafeByteOperations.unsafeWrap(chunk));
+    switch (request) {
+      case Request.Upload upload -> {
+        UploadProto.Builder chunks =
+            UploadProto.newBuilder()
+                .setUpload(upload.upload())
+                .setFirst(upload.first())
+                .setIdleMillis(upload.idleMillis());
+        for (byte[] chunk : upload.chunks()) {
+          chunks.addChunks(UnsafeByteOperations.unsafeWrap(chunk));
+        }
+        proto.setUpload(chunks);
       }
-      proto.setUpload(chunks);
-    } else if (request instanceof Request.UploadParts upload) {
-      UploadPartsProto.Builder parts =
-          UploadPartsProto.newBuilder()
-              .setUpload(upload.upload())
-              .setFirst(upload.first())
-              .setIdleMillis(upload.idleMillis());
-      for (Blob part : upload.parts()) {
-        parts.addParts(UnsafeByteOperations.unsafeWrap(part.encode()));
+      case Request.UploadParts upload -> {
+        UploadPartsProto.Builder parts =
+            UploadPartsProto.newBuilder()
+                .setUpload(upload.upload())
+                .setFirst(upload.first())
+                .setIdleMillis(upload.idleMillis());
+        for (Blob part : upload.parts()) {
+          parts.addParts(UnsafeByteOperations.unsafeWrap(part.encode()));
+        }
+        proto.setUploadParts(parts);
       }
-      proto.setUploadParts(parts);
-    } else if (request instanceof Request.FinishUpload finish) {
-      proto.setFinishUpload(
-          FinishUploadProto.newBuilder()
-              .setUpload(finish.upload())
-              .setKey(UnsafeByteOperations.unsafeWrap(finish.key()))
-              .setChunks(finish.chunks())
-              .setLength(finish.length())
-              .setChecksum(finish.checksum())
-              .setExpireAt(finish.expireAt())
-              .setLiveMillis(finish.timeToLiveMillis())
-              .setMove(finish.move())
-              .setUnchangedSince(finish.unchangedSince()));
-    } else if (request instanceof Request.ReplaceUpload replace) {
-      proto.setReplaceUpload(
-          ReplaceUploadProto.newBuilder()
-              .setUpload(replace.upload())
-              .setReplaced(replace.replaced())
-              .setParts(replace.parts())
-              .setLength(replace.length())
-              .setChecksum(replace.checksum()));
-    } else if (request instanceof Request.AbortUpload abort) {
-      proto.setAbortUpload(abort.upload());
-    } else {
-      return false;
+      case Request.FinishUpload finish ->
+          proto.setFinishUpload(
+              FinishUploadProto.newBuilder()
+                  .setUpload(finish.upload())
+                  .setKey(UnsafeByteOperations.unsafeWrap(finish.key()))
+                  .setChunks(finish.chunks())
+                  .setLength(finish.length())
+                  .setChecksum(finish.checksum())
+                  .setExpireAt(finish.expireAt())
+                  .setLiveMillis(finish.timeToLiveMillis())
+                  .setMove(finish.move())
+                  .setUnchangedSince(finish.unchangedSince()));
+      case Request.ReplaceUpload replace ->
+          proto.setReplaceUpload(
+              ReplaceUploadProto.newBuilder()
+                  .setUpload(replace.upload())
+                  .setReplaced(replace.replaced())
+                  .setParts(replace.parts())
+                  .setLength(replace.length())
+                  .setChecksum(replace.checksum()));
+      case Request.AbortUpload abort -> proto.setAbortUpload(abort.upload());
+      default -> {
+        return false;
+      }
     }
     return true;
   }
@@ -204,15 +207,13 @@ final class RequestEncoder {
 
   private static SessionProto session(Request request) {
     SessionProto.Builder proto = SessionProto.newBuilder();
-    if (request instanceof Request.OpenSession open) {
-      proto.setOpenMillis(open.timeToLiveMillis());
-    } else if (request instanceof Request.KeepAlive keepAlive) {
-      proto.setKeepAlive(keepAlive.session());
-    } else if (request instanceof Request.CloseSession close) {
-      proto.setClose(close.session());
-    } else {
-      throw new IllegalArgumentException(
-          "internal error: a Request.Once must not contain another Request.Once");
+    switch (request) {
+      case Request.OpenSession open -> proto.setOpenMillis(open.timeToLiveMillis());
+      case Request.KeepAlive keepAlive -> proto.setKeepAlive(keepAlive.session());
+      case Request.CloseSession close -> proto.setClose(close.session());
+      default ->
+          throw new IllegalArgumentException(
+              "internal error: a Request.Once must not contain another Request.Once");
     }
     return proto.build();
   }

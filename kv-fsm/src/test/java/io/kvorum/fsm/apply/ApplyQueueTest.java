@@ -73,14 +73,13 @@ final class ApplyQueueTest {
   private static CompletableFuture<List<Long>> takingWaits(ApplyQueue queue) {
     CompletableFuture<List<Long>> group = new CompletableFuture<>();
     Thread taker =
-        new Thread(
-            () -> {
-              try {
-                group.complete(indexes(queue.take(true)));
-              } catch (InterruptedException e) {
-                group.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            group.complete(indexes(queue.take(true)));
+          } catch (InterruptedException e) {
+            group.completeExceptionally(e);
+          }
+        });
     taker.start();
     await().until(() -> taker.getState() == Thread.State.TIMED_WAITING);
     return group;
@@ -145,14 +144,13 @@ final class ApplyQueueTest {
     assertThat(queue.add(item(1, 0))).isTrue();
     CompletableFuture<Boolean> first = new CompletableFuture<>();
     Thread waiter =
-        new Thread(
-            () -> {
-              try {
-                first.complete(queue.awaitDone(30_000));
-              } catch (InterruptedException e) {
-                first.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            first.complete(queue.awaitDone(30_000));
+          } catch (InterruptedException e) {
+            first.completeExceptionally(e);
+          }
+        });
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     queue.done();
@@ -168,14 +166,13 @@ final class ApplyQueueTest {
 
   private static Thread adder(ApplyQueue queue, ApplyItem item, CompletableFuture<Boolean> added) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                added.complete(queue.add(item));
-              } catch (InterruptedException e) {
-                added.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            added.complete(queue.add(item));
+          } catch (InterruptedException e) {
+            added.completeExceptionally(e);
+          }
+        });
     thread.setDaemon(true);
     thread.start();
     return thread;

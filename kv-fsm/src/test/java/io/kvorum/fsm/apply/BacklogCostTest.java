@@ -62,16 +62,14 @@ final class BacklogCostTest {
     TWO_PHASES(ts -> List.of(prepare(ts), new Request.Commit(new TransactionId(1, ts)))),
     ABORTS(ts -> List.of(prepare(ts), new Request.Abort(new TransactionId(1, ts)))),
     WATERMARKS(ts -> List.of(put(0), new Request.Watermark(ts))),
-    SESSIONS(
-        ts ->
-            List.of(
-                new Request.OpenSession(1_000),
-                new Request.Once(ts, 1, 0, put(ts)),
-                new Request.KeepAlive(ts),
-                new Request.CloseSession(ts))),
-    UPLOADS(
-        ts ->
-            List.of(new Request.Upload(0, 0, List.of(VALUE), 1_000), new Request.AbortUpload(ts))),
+    SESSIONS(ts ->
+        List.of(
+            new Request.OpenSession(1_000),
+            new Request.Once(ts, 1, 0, put(ts)),
+            new Request.KeepAlive(ts),
+            new Request.CloseSession(ts))),
+    UPLOADS(ts ->
+        List.of(new Request.Upload(0, 0, List.of(VALUE), 1_000), new Request.AbortUpload(ts))),
     LEASES(ts -> List.of(lease(ts, 1, false), lease(ts, 2, true)));
 
     private final LongFunction<List<Request>> round;

@@ -28,7 +28,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
-import org.apache.ratis.protocol.Message;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,11 +53,10 @@ final class CheckpointRenameTest {
   void aRenameThatFailsStopsItAndNothingIsReported(StoreKind kind) throws Exception {
     // A directory with something in it is in the way when the rename comes.
     CheckpointStorage storage =
-        new CheckpointStorage(
-            (from, to) -> {
-              Files.createDirectories(to.resolve("x"));
-              DurableFiles.rename(from, to);
-            });
+        new CheckpointStorage((from, to) -> {
+          Files.createDirectories(to.resolve("x"));
+          DurableFiles.rename(from, to);
+        });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
       ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
@@ -97,12 +95,11 @@ final class CheckpointRenameTest {
     Semaphore copied = new Semaphore(0);
     Semaphore renames = new Semaphore(0);
     CheckpointStorage storage =
-        new CheckpointStorage(
-            (from, to) -> {
-              copied.release();
-              renames.acquireUninterruptibly();
-              DurableFiles.rename(from, to);
-            });
+        new CheckpointStorage((from, to) -> {
+          copied.release();
+          renames.acquireUninterruptibly();
+          DurableFiles.rename(from, to);
+        });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
       ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
@@ -131,11 +128,10 @@ final class CheckpointRenameTest {
   void theLastPartOfACopyWaitsForOneThatIsFinished(StoreKind kind) throws Exception {
     Semaphore renames = new Semaphore(0);
     CheckpointStorage storage =
-        new CheckpointStorage(
-            (from, to) -> {
-              renames.acquireUninterruptibly();
-              DurableFiles.rename(from, to);
-            });
+        new CheckpointStorage((from, to) -> {
+          renames.acquireUninterruptibly();
+          DurableFiles.rename(from, to);
+        });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
       ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
@@ -158,10 +154,9 @@ final class CheckpointRenameTest {
   @EnumSource
   void aRenameThatFailsBesideTheWritesStopsThem(StoreKind kind) throws Exception {
     CheckpointStorage storage =
-        new CheckpointStorage(
-            (from, to) -> {
-              throw new IOException("the disk is gone");
-            });
+        new CheckpointStorage((from, to) -> {
+          throw new IOException("the disk is gone");
+        });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
       ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
@@ -213,7 +208,7 @@ final class CheckpointRenameTest {
       Checkpointer checkpointer = checkpointer(store, loop, new CheckpointStorage());
       CompletableFuture<Boolean> disk = new CompletableFuture<>();
       ApplyItem slow = item(0);
-      var unused = slow.future().thenRun(disk::join); // holds the thread that applies
+      var _ = slow.future().thenRun(disk::join); // holds the thread that applies
       checkpointer.handOver(slow, 1);
       checkpointer.pause();
 
@@ -252,7 +247,7 @@ final class CheckpointRenameTest {
   private static void apply(Checkpointer checkpointer, long index) {
     ApplyItem item = item(index);
     checkpointer.handOver(item, 1);
-    Message unused = Replica.get(item.future());
+    var _ = Replica.get(item.future());
   }
 
   private static ApplyItem item(long index) {

@@ -109,12 +109,11 @@ final class CheckpointTest {
       replica.apply(13, put(13));
       awaitNewest(replica, 12, 13);
       await("old ones are deleted")
-          .untilAsserted(
-              () ->
-                  assertThat(DurableFiles.list(replica.stateMachineDir()))
-                      .extracting(path -> path.getFileName().toString())
-                      .hasSize(2)
-                      .contains("checkpoint-1_9"));
+          .untilAsserted(() ->
+              assertThat(DurableFiles.list(replica.stateMachineDir()))
+                  .extracting(path -> path.getFileName().toString())
+                  .hasSize(2)
+                  .contains("checkpoint-1_9"));
     }
   }
 
@@ -133,11 +132,10 @@ final class CheckpointTest {
       // The next attempt counts entries from the refusal, which another thread notes at any time.
       AtomicInteger next = new AtomicInteger(90);
       await()
-          .until(
-              () -> {
-                apply(replica, next.get(), next.incrementAndGet());
-                return replica.machine.getLatestSnapshot().getIndex() > 1;
-              });
+          .until(() -> {
+            apply(replica, next.get(), next.incrementAndGet());
+            return replica.machine.getLatestSnapshot().getIndex() > 1;
+          });
       assertThat(replica.machine.getLatestSnapshot().getIndex())
           .as("before the next one is due")
           .isBetween(89L, 160L);
@@ -634,12 +632,11 @@ final class CheckpointTest {
   /* One that is due is taken beside the writes, so it may hold the entry that came next. */
   private static void awaitNewest(Replica replica, long first, long last) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(replica.machine.getLatestSnapshot())
-                    .isNotNull()
-                    .extracting(SnapshotInfo::getIndex)
-                    .matches(index -> index >= first && index <= last, first + " to " + last));
+        .untilAsserted(() ->
+            assertThat(replica.machine.getLatestSnapshot())
+                .isNotNull()
+                .extracting(SnapshotInfo::getIndex)
+                .matches(index -> index >= first && index <= last, first + " to " + last));
   }
 
   private static void apply(Replica replica, int from, int to) {

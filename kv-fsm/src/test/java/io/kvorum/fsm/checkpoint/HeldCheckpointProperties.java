@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
-import org.apache.ratis.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /** Whatever happens meanwhile: what a replica that comes back still needs is there. */
@@ -133,7 +132,7 @@ final class HeldCheckpointProperties {
           ApplyItem.ofCommand(
               Replica.at(written), Commands.write(List.of(Mutation.put(key, key))), null);
       checkpointer.handOver(item, 10);
-      Message unused = Replica.get(item.future());
+      var _ = Replica.get(item.future());
     }
 
     void check() throws Exception {

@@ -26,7 +26,7 @@ final class CeilingTest {
 
   @BeforeEach
   void setCeiling() {
-    Outcome unused = log.play(new Request.Clock(0, Kind.CEILING));
+    var _ = log.play(new Request.Clock(0, Kind.CEILING));
     log.millis++;
   }
 

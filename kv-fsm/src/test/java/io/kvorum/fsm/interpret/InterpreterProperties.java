@@ -62,13 +62,13 @@ class InterpreterProperties {
   /** A locked range up to the first key there is holds none, so it is in nobody's way. */
   @Example
   void aLockedRangeWithoutKeys() throws IOException {
-    byte[] unused = run(Universe.withoutUploads(-40254), -40254, StoreKind.MEMORY, true);
+    var _ = run(Universe.withoutUploads(-40254), -40254, StoreKind.MEMORY, true);
   }
 
   /** A prefix delete and a locked range share keys, but none that is ever written here. */
   @Example
   void aLockedRangeWithoutLookedUpKeys() throws IOException {
-    byte[] unused = run(Universe.withoutUploads(-357), -357, StoreKind.MEMORY, false);
+    var _ = run(Universe.withoutUploads(-357), -357, StoreKind.MEMORY, false);
   }
 
   /** The commands of the seeds bring each step of a hand-over to its end, or this tests nothing. */

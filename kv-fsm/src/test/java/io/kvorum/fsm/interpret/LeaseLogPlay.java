@@ -71,7 +71,7 @@ final class LeaseLogPlay {
   void pass(long more) {
     millis += more;
     do {
-      Outcome unused = play(new Request.Clock(0));
+      var _ = play(new Request.Clock(0));
     } while (StateReads.nextDue(store) <= LogTime.ofMillis(millis));
   }
 

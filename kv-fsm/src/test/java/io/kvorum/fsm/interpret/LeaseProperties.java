@@ -97,16 +97,15 @@ final class LeaseProperties {
         }
         open.forEach(Owner::send);
       }
-      model.forEach(
-          (name, all) -> {
-            Set<UUID> holders = new HashSet<>();
-            for (int seat = 0; seat < permits(name); seat++) {
-              holders.add(log.holder(name, seat));
-            }
-            holders.remove(null);
-            assertThat(holders)
-                .isEqualTo(Set.copyOf(all.subList(0, Math.min(all.size(), permits(name)))));
-          });
+      model.forEach((name, all) -> {
+        Set<UUID> holders = new HashSet<>();
+        for (int seat = 0; seat < permits(name); seat++) {
+          holders.add(log.holder(name, seat));
+        }
+        holders.remove(null);
+        assertThat(holders)
+            .isEqualTo(Set.copyOf(all.subList(0, Math.min(all.size(), permits(name)))));
+      });
     }
     log.store.close();
   }
@@ -204,7 +203,7 @@ final class LeaseProperties {
         try (RaftBatch batch = store.openRaftBatch()) {
           Interpreter interpreter = new Interpreter(batch);
           for (; next < end; next++) {
-            var unused = interpreter.interpret(log.positions.get(next), log.commands.get(next));
+            var _ = interpreter.interpret(log.positions.get(next), log.commands.get(next));
           }
           batch.commit(log.positions.get(end - 1));
         }

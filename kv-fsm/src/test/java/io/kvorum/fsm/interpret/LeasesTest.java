@@ -116,8 +116,7 @@ final class LeasesTest {
     assertThat(kind(ann.send(acquire(A)))).isEqualTo(Kind.HELD);
     log.term++;
     log.millis++;
-    var unused =
-        log.play(new Request.Clock(LogTime.ofMillis(log.millis), Request.Clock.Kind.FOLLOW));
+    var _ = log.play(new Request.Clock(LogTime.ofMillis(log.millis), Request.Clock.Kind.FOLLOW));
 
     log.pass(2 * LIFE_MILLIS);
 

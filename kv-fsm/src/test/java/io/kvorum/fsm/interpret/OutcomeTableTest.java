@@ -124,13 +124,12 @@ final class OutcomeTableTest {
 
   private static List<Request> writes(long session, long acknowledgedBelow, long from, long to) {
     return LongStream.rangeClosed(from, to)
-        .<Request>mapToObj(
-            sequence ->
-                new Request.Once(
-                    session,
-                    sequence,
-                    acknowledgedBelow,
-                    new Request.Write(List.of(Mutation.put(KEY, KEY)))))
+        .<Request>mapToObj(sequence ->
+            new Request.Once(
+                session,
+                sequence,
+                acknowledgedBelow,
+                new Request.Write(List.of(Mutation.put(KEY, KEY)))))
         .toList();
   }
 

@@ -47,12 +47,11 @@ final class PlainHoldings {
     byte[] start = range.start();
     List<Place> found = new ArrayList<>();
     found.add(places.floorEntry(start == null ? new byte[0] : start).getValue());
-    places.forEach(
-        (key, place) -> {
-          if (range.contains(key)) {
-            found.add(place);
-          }
-        });
+    places.forEach((key, place) -> {
+      if (range.contains(key)) {
+        found.add(place);
+      }
+    });
     return found;
   }
 
@@ -75,14 +74,13 @@ final class PlainHoldings {
   }
 
   @Nullable Boolean isHere(Request request) {
-    if (request instanceof Request.Write write) {
-      return holds(of(write.mutations()));
-    } else if (request instanceof Request.DeletePrefix delete) {
-      return holds(Ranges.ofPrefix(delete.prefix(), delete.excludePrefix()).stream());
-    } else if (request instanceof Request.OnePhase onePhase) {
-      return holds(of(onePhase.transaction()));
-    }
-    return null;
+    return switch (request) {
+      case Request.Write write -> holds(of(write.mutations()));
+      case Request.DeletePrefix delete ->
+          holds(Ranges.ofPrefix(delete.prefix(), delete.excludePrefix()).stream());
+      case Request.OnePhase onePhase -> holds(of(onePhase.transaction()));
+      default -> null;
+    };
   }
 
   boolean holds(TransactionRequest transaction) {
@@ -104,16 +102,15 @@ final class PlainHoldings {
     return step.move() >= last
         && in(step.ranges().get(0)).stream()
             .map(Place::state)
-            .allMatch(
-                state ->
-                    switch (step.step()) {
-                      case RECEIVE, FORGET -> state != State.HELD && state != State.CLOSING;
-                      case TAKE -> isSame && state == State.RECEIVING;
-                      case CLOSE -> state == State.HELD || state == State.CLOSING;
-                      case GIVE -> isSame && state == State.CLOSING;
-                      case REOPEN -> state != null && state != State.RECEIVING;
-                      case HOLD -> true;
-                    });
+            .allMatch(state ->
+                switch (step.step()) {
+                  case RECEIVE, FORGET -> state != State.HELD && state != State.CLOSING;
+                  case TAKE -> isSame && state == State.RECEIVING;
+                  case CLOSE -> state == State.HELD || state == State.CLOSING;
+                  case GIVE -> isSame && state == State.CLOSING;
+                  case REOPEN -> state != null && state != State.RECEIVING;
+                  case HOLD -> true;
+                });
   }
 
   void take(Request.HandOver step) {

@@ -183,96 +183,100 @@ final class PlainModel {
   }
 
   private Outcome carryOutHere(Request request, long now) {
-    if (request instanceof Request.Fence) {
-      return new Outcome.Fenced();
-    } else if (request instanceof Request.Write write && !write.updates().isEmpty()) {
-      Outcome locked = lockOnWrites(asDeletes(write.mutations(), write.updates()));
-      return locked != null ? locked : update(write, now);
-    } else if (request instanceof Request.Write write) {
-      Outcome locked = lockOnWrites(write.mutations());
-      return locked != null ? locked : commit(write.mutations(), now);
-    } else if (request instanceof Request.DeletePrefix delete) {
-      return deletePrefix(delete, now);
-    } else if (request instanceof Request.OnePhase onePhase) {
-      Outcome refusal = refusal(onePhase.transaction(), now);
-      refusal = refusal == null ? refusalOfCopies(onePhase.transaction()) : refusal;
-      if (refusal != null) {
-        return refusal;
+    return switch (request) {
+      case Request.Fence _ -> new Outcome.Fenced();
+      case Request.Write write when !write.updates().isEmpty() -> {
+        Outcome locked = lockOnWrites(asDeletes(write.mutations(), write.updates()));
+        yield locked != null ? locked : update(write, now);
       }
-      TransactionRequest resolved = resolved(onePhase.transaction(), now);
-      return resolved == null ? new Outcome.Invalid("") : commit(resolved, now);
-    } else if (request instanceof Request.Prepare prepare) {
-      return prepare(prepare, now);
-    } else if (request instanceof Request.Commit commit) {
-      return end(commit.id(), true, now);
-    } else if (request instanceof Request.Decide decide) {
-      return end(decide.id(), now < decide.before(), now);
-    } else if (request instanceof Request.Abort abort) {
-      return end(abort.id(), false, now);
-    } else if (request instanceof Request.Settled settled) {
-      finished.computeIfPresent(
-          settled.ids().get(0), (id, end) -> new Finished(end.committed, end.ts, true));
-      return committed(now);
-    } else if (request instanceof Request.Routes routes) {
-      last = now;
-      if (routes.replaced() != routesVersion) {
-        return new Outcome.Conflict(ConflictKind.WRITE, RecordKeys.routes());
+      case Request.Write write -> {
+        Outcome locked = lockOnWrites(write.mutations());
+        yield locked != null ? locked : commit(write.mutations(), now);
       }
-      routesVersion++;
-      return committed(now);
-    } else if (request instanceof Request.HandOver handOver) {
-      return handOver(handOver, now);
-    } else if (request instanceof Request.Received received) {
-      for (Mutation mutation : received.mutations()) {
-        if (holdings == null || !holdings.receives(mutation.key(), received.move())) {
-          return new Outcome.NotHeld(mutation.key());
+      case Request.DeletePrefix delete -> deletePrefix(delete, now);
+      case Request.OnePhase onePhase -> {
+        Outcome refusal = refusal(onePhase.transaction(), now);
+        refusal = refusal == null ? refusalOfCopies(onePhase.transaction()) : refusal;
+        if (refusal != null) {
+          yield refusal;
         }
+        TransactionRequest resolved = resolved(onePhase.transaction(), now);
+        yield resolved == null ? new Outcome.Invalid("") : commit(resolved, now);
       }
-      return write(received.mutations(), now);
-    } else if (request instanceof Request.OpenSession open) {
-      Session session = new Session(open.timeToLiveMillis());
-      session.expireAt = now + open.timeToLiveMillis() * MILLI;
-      sessions.put(now, session);
-      return committed(now);
-    } else if (request instanceof Request.KeepAlive keepAlive) {
-      Session session = sessions.get(keepAlive.session());
-      if (session != null) {
-        session.expireAt = now + session.timeToLive * MILLI;
+      case Request.Prepare prepare -> prepare(prepare, now);
+      case Request.Commit commit -> end(commit.id(), true, now);
+      case Request.Decide decide -> end(decide.id(), now < decide.before(), now);
+      case Request.Abort abort -> end(abort.id(), false, now);
+      case Request.Settled settled -> {
+        finished.computeIfPresent(
+            settled.ids().get(0), (id, end) -> new Finished(end.committed, end.ts, true));
+        yield committed(now);
       }
-      return session == null ? new Outcome.SessionUnknown() : committed(now);
-    } else if (request instanceof Request.CloseSession close) {
-      return sessions.remove(close.session()) == null
-          ? new Outcome.SessionUnknown()
-          : committed(now);
-    } else if (request instanceof Request.Watermark raise) {
-      if (raise.minRetainedTs() >= now) {
-        return new Outcome.Invalid("");
+      case Request.Routes routes -> {
+        last = now;
+        if (routes.replaced() != routesVersion) {
+          yield new Outcome.Conflict(ConflictKind.WRITE, RecordKeys.routes());
+        }
+        routesVersion++;
+        yield committed(now);
       }
-      watermark = Math.max(watermark, raise.minRetainedTs());
-      return committed(now);
-    } else if (request instanceof Request.RaiseLevel raise) {
-      if (raise.level() > Request.HISTORY_LEVEL && level < Request.HISTORY_LEVEL) {
-        return new Outcome.Invalid("");
+      case Request.HandOver handOver -> handOver(handOver, now);
+      case Request.Received received -> {
+        for (Mutation mutation : received.mutations()) {
+          if (holdings == null || !holdings.receives(mutation.key(), received.move())) {
+            yield new Outcome.NotHeld(mutation.key());
+          }
+        }
+        yield write(received.mutations(), now);
       }
-      level = Math.max(level, raise.level());
-      return committed(now);
-    } else if (request instanceof Request.Upload upload) {
-      List<byte[]> chunks = upload.chunks();
-      return chunks.isEmpty() || chunks.stream().anyMatch(chunk -> chunk.length == 0)
-          ? new Outcome.Invalid("")
-          : upload(upload, false, now);
-    } else if (request instanceof Request.UploadParts parts) {
-      List<byte[]> references = parts.parts().stream().map(Blob::encode).toList();
-      return upload(
-          new Request.Upload(parts.upload(), parts.first(), references, parts.idleMillis()),
-          true,
-          now);
-    } else if (request instanceof Request.FinishUpload finish) {
-      return finish(finish, now);
-    } else if (request instanceof Request.AbortUpload abort) {
-      return uploads.remove(abort.upload()) == null ? new Outcome.UploadUnknown() : committed(now);
-    }
-    return committed(Math.max(now, ((Request.Clock) request).atLeast()));
+      case Request.OpenSession open -> {
+        Session session = new Session(open.timeToLiveMillis());
+        session.expireAt = now + open.timeToLiveMillis() * MILLI;
+        sessions.put(now, session);
+        yield committed(now);
+      }
+      case Request.KeepAlive keepAlive -> {
+        Session session = sessions.get(keepAlive.session());
+        if (session != null) {
+          session.expireAt = now + session.timeToLive * MILLI;
+        }
+        yield session == null ? new Outcome.SessionUnknown() : committed(now);
+      }
+      case Request.CloseSession close ->
+          sessions.remove(close.session()) == null ? new Outcome.SessionUnknown() : committed(now);
+      case Request.Watermark raise -> {
+        if (raise.minRetainedTs() >= now) {
+          yield new Outcome.Invalid("");
+        }
+        watermark = Math.max(watermark, raise.minRetainedTs());
+        yield committed(now);
+      }
+      case Request.RaiseLevel raise -> {
+        if (raise.level() > Request.HISTORY_LEVEL && level < Request.HISTORY_LEVEL) {
+          yield new Outcome.Invalid("");
+        }
+        level = Math.max(level, raise.level());
+        yield committed(now);
+      }
+      case Request.Upload upload -> {
+        List<byte[]> chunks = upload.chunks();
+        yield chunks.isEmpty() || chunks.stream().anyMatch(chunk -> chunk.length == 0)
+            ? new Outcome.Invalid("")
+            : upload(upload, false, now);
+      }
+      case Request.UploadParts parts -> {
+        List<byte[]> references = parts.parts().stream().map(Blob::encode).toList();
+        yield upload(
+            new Request.Upload(parts.upload(), parts.first(), references, parts.idleMillis()),
+            true,
+            now);
+      }
+      case Request.FinishUpload finish -> finish(finish, now);
+      case Request.AbortUpload abort ->
+          uploads.remove(abort.upload()) == null ? new Outcome.UploadUnknown() : committed(now);
+      case Request.Clock clock -> committed(Math.max(now, clock.atLeast()));
+      default -> throw new IllegalArgumentException("the model has no " + request);
+    };
   }
 
   /* For holdings and locks an update is a write of its key. */
@@ -370,16 +374,15 @@ final class PlainModel {
           ByteBuffer.wrap(key),
           new Cell(value, old != null && update.keepsExpiry() ? before.expireAt() : own));
     }
-    results.forEach(
-        (key, cell) ->
-            mutations.add(
-                cell.value() == null
-                    ? Mutation.delete(bytes(key))
-                    : new Mutation.Put(
-                        bytes(key),
-                        cell.value(),
-                        Math.max(0, cell.expireAt()),
-                        Math.max(0, -cell.expireAt()))));
+    results.forEach((key, cell) ->
+        mutations.add(
+            cell.value() == null
+                ? Mutation.delete(bytes(key))
+                : new Mutation.Put(
+                    bytes(key),
+                    cell.value(),
+                    Math.max(0, cell.expireAt()),
+                    Math.max(0, -cell.expireAt()))));
     return new Outcome.Updated(now, !mutations.isEmpty(), numbers);
   }
 
@@ -702,10 +705,9 @@ final class PlainModel {
 
   private boolean hasExpired(TransactionRequest transaction, long now) {
     return keys.keySet().stream()
-        .filter(
-            key ->
-                transaction.readKeys().stream().anyMatch(read -> Arrays.equals(read, key))
-                    || transaction.readRanges().stream().anyMatch(range -> range.contains(key)))
+        .filter(key ->
+            transaction.readKeys().stream().anyMatch(read -> Arrays.equals(read, key))
+                || transaction.readRanges().stream().anyMatch(range -> range.contains(key)))
         .anyMatch(key -> hasExpired(key, transaction.startTs(), now));
   }
 

@@ -69,7 +69,7 @@ final class RecentCommitsTest {
   void memoryFollowsADiscardedBatchAnInstallARestoreAndTheWatermark() {
     put(1, 1);
     put(2, 1);
-    LogPosition unused = store.checkpoint(dir.resolve("copy"));
+    var _ = store.checkpoint(dir.resolve("copy"));
     byte[] content = StoreKind.contentOf(store);
     assertThat(commitsAbove(0)).containsExactly(1L, 2L);
 

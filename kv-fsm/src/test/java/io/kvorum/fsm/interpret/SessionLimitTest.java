@@ -46,7 +46,7 @@ final class SessionLimitTest {
       long killed = open(batch, OF_CLIENT);
       long killedLater = open(batch, OF_CLIENT);
       for (int open = 4; open < InterpreterLimits.SESSIONS; open++) {
-        long unused = open(batch, OF_CLIENT);
+        var _ = open(batch, OF_CLIENT);
       }
       apply(batch, new Request.KeepAlive(living));
       assertThat(apply(batch, OF_NODE)).isInstanceOf(Outcome.Invalid.class);

@@ -113,45 +113,46 @@ final class Transcript {
   }
 
   private static String text(Request request) {
-    if (request instanceof Request.Once once) {
-      long acknowledged = once.acknowledgedBelow();
-      return "once "
-          + once.session()
-          + "/"
-          + once.sequence()
-          + (acknowledged == 0 ? " " : " acknowledged below " + acknowledged + " ")
-          + text(once.request());
-    } else if (request instanceof Request.Write write) {
-      return "write" + text(write.mutations()) + updates(write.updates());
-    } else if (request instanceof Request.DeletePrefix delete) {
-      byte @Nullable [] excluded = delete.excludePrefix();
-      return "delete prefix "
-          + shown(delete.prefix())
-          + (excluded == null ? "" : " but " + shown(excluded));
-    } else if (request instanceof Request.OnePhase onePhase) {
-      return "one phase" + text(onePhase.transaction());
-    } else if (request instanceof Request.Prepare prepare) {
-      return "prepare "
-          + prepare.id()
-          + text(prepare.transaction())
-          + " locks "
-          + prepare.lockMillis()
-          + (prepare.participants().isEmpty() ? "" : " participants " + prepare.participants());
-    } else if (request instanceof Request.Routes routes) {
-      return "routes " + shown(routes.content()) + " after version " + routes.replaced();
-    } else if (request instanceof Request.FinishUpload finish) {
-      return "finish upload "
-          + finish.upload()
-          + " as "
-          + shown(finish.key())
-          + ", "
-          + finish.chunks()
-          + " chunks, "
-          + finish.length()
-          + " bytes"
-          + (finish.expireAt() == 0 ? "" : " until " + finish.expireAt());
-    }
-    return request.toString();
+    return switch (request) {
+      case Request.Once once -> {
+        long acknowledged = once.acknowledgedBelow();
+        yield "once "
+            + once.session()
+            + "/"
+            + once.sequence()
+            + (acknowledged == 0 ? " " : " acknowledged below " + acknowledged + " ")
+            + text(once.request());
+      }
+      case Request.Write write -> "write" + text(write.mutations()) + updates(write.updates());
+      case Request.DeletePrefix delete -> {
+        byte @Nullable [] excluded = delete.excludePrefix();
+        yield "delete prefix "
+            + shown(delete.prefix())
+            + (excluded == null ? "" : " but " + shown(excluded));
+      }
+      case Request.OnePhase onePhase -> "one phase" + text(onePhase.transaction());
+      case Request.Prepare prepare ->
+          "prepare "
+              + prepare.id()
+              + text(prepare.transaction())
+              + " locks "
+              + prepare.lockMillis()
+              + (prepare.participants().isEmpty() ? "" : " participants " + prepare.participants());
+      case Request.Routes routes ->
+          "routes " + shown(routes.content()) + " after version " + routes.replaced();
+      case Request.FinishUpload finish ->
+          "finish upload "
+              + finish.upload()
+              + " as "
+              + shown(finish.key())
+              + ", "
+              + finish.chunks()
+              + " chunks, "
+              + finish.length()
+              + " bytes"
+              + (finish.expireAt() == 0 ? "" : " until " + finish.expireAt());
+      default -> request.toString();
+    };
   }
 
   private static String text(TransactionRequest transaction) {

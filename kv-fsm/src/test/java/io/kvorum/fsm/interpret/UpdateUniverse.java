@@ -23,15 +23,16 @@ final class UpdateUniverse {
 
   /** The request itself, or one like it with updates. */
   Request vary(Request request) {
-    if (request instanceof Request.Write write && random.nextBoolean()) {
-      return new Request.Write(random.nextInt(3) == 0 ? write.mutations() : List.of(), updates(7));
-    } else if (request instanceof Request.OnePhase one && random.nextBoolean()) {
-      return new Request.OnePhase(vary(one.transaction()));
-    } else if (request instanceof Request.Prepare two && random.nextInt(3) == 0) {
-      return new Request.Prepare(
-          two.id(), vary(two.transaction()), two.lockMillis(), two.participants());
-    }
-    return request;
+    return switch (request) {
+      case Request.Write write when random.nextBoolean() ->
+          new Request.Write(random.nextInt(3) == 0 ? write.mutations() : List.of(), updates(7));
+      case Request.OnePhase one when random.nextBoolean() ->
+          new Request.OnePhase(vary(one.transaction()));
+      case Request.Prepare two when random.nextInt(3) == 0 ->
+          new Request.Prepare(
+              two.id(), vary(two.transaction()), two.lockMillis(), two.participants());
+      default -> request;
+    };
   }
 
   private TransactionRequest vary(TransactionRequest plain) {

@@ -169,9 +169,8 @@ final class WireProperties {
       remembered.put(ofAnyLength(random), new Outcome.Duplicate(earlier, position));
     }
     OutcomesRecordProto.Builder message = OutcomesRecordProto.newBuilder();
-    remembered.forEach(
-        (sequence, outcome) ->
-            message.addSequences(sequence).addOutcomes(Outcomes.toProto(outcome).getDuplicate()));
+    remembered.forEach((sequence, outcome) ->
+        message.addSequences(sequence).addOutcomes(Outcomes.toProto(outcome).getDuplicate()));
 
     assertThat(Outcomes.encode(remembered)).isEqualTo(message.build().toByteArray());
   }

@@ -140,29 +140,27 @@ public final class Json {
   }
 
   static void write(JsonGenerator out, @Nullable Object node) throws IOException {
-    if (node == null) {
-      out.writeNull();
-    } else if (node instanceof String text) {
-      out.writeString(text);
-    } else if (node instanceof Numeral || node instanceof Long || node instanceof Integer) {
-      out.writeNumber(node.toString());
-    } else if (node instanceof Boolean flag) {
-      out.writeBoolean(flag);
-    } else if (node instanceof FieldValues record) {
-      record.writeTo(out);
-    } else if (node instanceof List<?> array) {
-      out.writeStartArray();
-      for (Object element : array) {
-        write(out, element);
+    switch (node) {
+      case null -> out.writeNull();
+      case String text -> out.writeString(text);
+      case Numeral _, Long _, Integer _ -> out.writeNumber(node.toString());
+      case Boolean flag -> out.writeBoolean(flag);
+      case FieldValues record -> record.writeTo(out);
+      case List<?> array -> {
+        out.writeStartArray();
+        for (Object element : array) {
+          write(out, element);
+        }
+        out.writeEndArray();
       }
-      out.writeEndArray();
-    } else {
-      out.writeStartObject();
-      for (Map.Entry<String, Object> field : object(node).entrySet()) {
-        out.writeFieldName(field.getKey());
-        write(out, field.getValue());
+      default -> {
+        out.writeStartObject();
+        for (Map.Entry<String, Object> field : object(node).entrySet()) {
+          out.writeFieldName(field.getKey());
+          write(out, field.getValue());
+        }
+        out.writeEndObject();
       }
-      out.writeEndObject();
     }
   }
 

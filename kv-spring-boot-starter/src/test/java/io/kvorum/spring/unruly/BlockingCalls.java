@@ -33,7 +33,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Sequence;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
@@ -88,7 +87,7 @@ final class BlockingCalls {
   private static final int JOBS = 20;
 
   private final Stage stage;
-  private final Mutex oneAtATime = new Mutex();
+  private final Object oneAtATime = new Object();
   private final Map<ReplicatedKv, Sequence> sequences = new ConcurrentHashMap<>();
   private final Set<Long> numbers = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean isInRegistryLock = new AtomicBoolean();
@@ -144,34 +143,31 @@ final class BlockingCalls {
 
   private static void reads(Play play) throws Exception {
     KvMap<String, String> map = fixed(play.kv);
-    play.disturbed(
-        () -> {
-          assertThat(map.get("0007")).isEqualTo(Stage.valueOf("0007"));
-          assertThat(map.getAll(List.of("0001", "2999"))).hasSize(2);
-          assertThat(map.keys().from("1490").page(null, 20).items())
-              .isEqualTo(FIXED_KEYS.subList(1490, 1510));
-          assertThat(map.size()).isEqualTo(FIXED_KEYS.size());
-        });
+    play.disturbed(() -> {
+      assertThat(map.get("0007")).isEqualTo(Stage.valueOf("0007"));
+      assertThat(map.getAll(List.of("0001", "2999"))).hasSize(2);
+      assertThat(map.keys().from("1490").page(null, 20).items())
+          .isEqualTo(FIXED_KEYS.subList(1490, 1510));
+      assertThat(map.size()).isEqualTo(FIXED_KEYS.size());
+    });
   }
 
   private static void futures(Play play) throws Exception {
     KvMap<String, String> map = fixed(play.kv);
-    play.disturbed(
-        () -> {
-          assertThat(map.getAsync("0007").join()).isEqualTo(Stage.valueOf("0007"));
-          assertThat(map.getAsync("2007").thenApply(value -> value + "!").join())
-              .isEqualTo(Stage.valueOf("2007") + "!");
-          assertThat(map.getAsync("2008").get(1, TimeUnit.HOURS)).isEqualTo(Stage.valueOf("2008"));
-        });
+    play.disturbed(() -> {
+      assertThat(map.getAsync("0007").join()).isEqualTo(Stage.valueOf("0007"));
+      assertThat(map.getAsync("2007").thenApply(value -> value + "!").join())
+          .isEqualTo(Stage.valueOf("2007") + "!");
+      assertThat(map.getAsync("2008").get(1, TimeUnit.HOURS)).isEqualTo(Stage.valueOf("2008"));
+    });
   }
 
   private static void streams(Play play) throws Exception {
     KvMap<String, String> map = fixed(play.kv);
-    play.disturbed(
-        () -> {
-          assertThat(map.keys().stream().parallel().toList()).isEqualTo(FIXED_KEYS);
-          assertThat(map.asMap().keySet().parallelStream().toList()).isEqualTo(FIXED_KEYS);
-        });
+    play.disturbed(() -> {
+      assertThat(map.keys().stream().parallel().toList()).isEqualTo(FIXED_KEYS);
+      assertThat(map.asMap().keySet().parallelStream().toList()).isEqualTo(FIXED_KEYS);
+    });
   }
 
   /* A caller that goes on after an interrupt gets all the rest. */
@@ -191,11 +187,10 @@ final class BlockingCalls {
 
   private static void cursor(Play play) throws Exception {
     boolean reverse = play.random.nextBoolean();
-    play.disturbed(
-        () ->
-            walk(
-                play.closable(play.kv.openCursor(FIXED_RANGE, reverse, ReadOptions.linearizable())),
-                reverse));
+    play.disturbed(() ->
+        walk(
+            play.closable(play.kv.openCursor(FIXED_RANGE, reverse, ReadOptions.linearizable())),
+            reverse));
   }
 
   private static void walk(MvccCursor cursor, boolean reverse) {
@@ -233,12 +228,11 @@ final class BlockingCalls {
 
   private void sequence(Play play) throws Exception {
     Sequence shared = sequences.computeIfAbsent(play.kv, kv -> kv.sequence("numbers", 3));
-    play.disturbed(
-        () -> {
-          for (int i = 0; i < 5; i++) {
-            assertThat(numbers.add(shared.next())).as("a new number").isTrue();
-          }
-        });
+    play.disturbed(() -> {
+      for (int i = 0; i < 5; i++) {
+        assertThat(numbers.add(shared.next())).as("a new number").isTrue();
+      }
+    });
   }
 
   /* All plays contend for one key. Each also writes a key of its own, which tells its outcome. */
@@ -246,12 +240,11 @@ final class BlockingCalls {
     KvMap<String, Long> hot = play.kv.map("b-hot/", Codec.utf8(), Codec.int64());
     play.commits(
         () ->
-            play.kv.transact(
-                tx -> {
-                  hot.in(tx).put("sum", hot.in(tx).getOrDefault("sum", 0L) + 1);
-                  hot.in(tx).put(play.name, 1L);
-                  return null;
-                }),
+            play.kv.transact(tx -> {
+              hot.in(tx).put("sum", hot.in(tx).getOrDefault("sum", 0L) + 1);
+              hot.in(tx).put(play.name, 1L);
+              return null;
+            }),
         isDone -> assertThat(hot.containsKey(play.name)).isEqualTo(isDone));
     List<Long> values = List.copyOf(hot.asMap().values());
     assertThat(values.isEmpty() || values.contains(values.size() - 1L))
@@ -262,12 +255,11 @@ final class BlockingCalls {
   private static void joinInBody(Play play) throws Exception {
     play.commits(
         () ->
-            play.kv.transact(
-                tx -> {
-                  String read = requireNonNull(fixed(play.kv).getAsync("0007").join());
-                  tx.put(play.key(), bytes(read));
-                  return null;
-                }),
+            play.kv.transact(tx -> {
+              String read = requireNonNull(fixed(play.kv).getAsync("0007").join());
+              tx.put(play.key(), bytes(read));
+              return null;
+            }),
         isDone -> assertThat(play.kv.exists(play.key())).isEqualTo(isDone));
   }
 
@@ -276,11 +268,10 @@ final class BlockingCalls {
         List.of(bytes(Stage.IN_FIRST_GROUP + play.name), bytes(Stage.IN_SECOND_GROUP + play.name));
     play.commits(
         () ->
-            play.kv.transact(
-                tx -> {
-                  keys.stream().filter(key -> tx.get(key) == null).forEach(key -> tx.put(key, key));
-                  return null;
-                }),
+            play.kv.transact(tx -> {
+              keys.stream().filter(key -> tx.get(key) == null).forEach(key -> tx.put(key, key));
+              return null;
+            }),
         isDone -> assertThat(play.kv.getAll(keys)).hasSize(isDone ? 2 : 0));
     play.kv.write(keys.stream().map(Mutation::delete).toList()); // no lock is left
   }
@@ -305,10 +296,9 @@ final class BlockingCalls {
     String key = play.random.nextBoolean() ? "chunks" : "blobs";
     play.afterInterrupt(IOException.class);
     play.afterClose(IOException.class);
-    play.disturbed(
-        () ->
-            requireNonNull(Stage.LARGE.get(key))
-                .check(play.closable(requireNonNull(play.kv.openStream(bytes(key))))));
+    play.disturbed(() ->
+        requireNonNull(Stage.LARGE.get(key))
+            .check(play.closable(requireNonNull(play.kv.openStream(bytes(key))))));
   }
 
   // ---- tables and queues -----------------------------------------------------------------------
@@ -376,12 +366,11 @@ final class BlockingCalls {
             all.countDown();
           }
         };
-    play.disturbed(
-        () -> {
-          try (Workers workers = play.closable(queue.work(2, handler))) {
-            boolean unused = all.await(50, TimeUnit.MILLISECONDS);
-          }
-        });
+    play.disturbed(() -> {
+      try (Workers workers = play.closable(queue.work(2, handler))) {
+        var _ = all.await(50, TimeUnit.MILLISECONDS);
+      }
+    });
     play.own(queue.work(2, handler));
     assertThat(all.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).as("all jobs have run").isTrue();
   }
@@ -392,17 +381,16 @@ final class BlockingCalls {
   private void lock(Play play) throws Exception {
     Lease lease = play.closable(Lease.open(play.kv, Lease.LONGEST));
     play.afterClose(UnavailableException.class);
-    play.disturbed(
-        () -> {
-          try (HeldLock shared = lease.lock("shared", PATIENCE);
-              HeldLock own = lease.lock(play.name, PATIENCE)) {
-            assertThat(own.token()).isPositive();
-            HeldLock before = lastHolder.getAndSet(shared);
-            assertThat(before != null && before.isHeld() && shared.isHeld())
-                .as("two holders")
-                .isFalse();
-          }
-        });
+    play.disturbed(() -> {
+      try (HeldLock shared = lease.lock("shared", PATIENCE);
+          HeldLock own = lease.lock(play.name, PATIENCE)) {
+        assertThat(own.token()).isPositive();
+        HeldLock before = lastHolder.getAndSet(shared);
+        assertThat(before != null && before.isHeld() && shared.isHeld())
+            .as("two holders")
+            .isFalse();
+      }
+    });
     Lease rival = play.own(Lease.open(play.kv, Lease.LONGEST));
     rival.lock(play.name, PATIENCE).close();
     rival.lock("shared", PATIENCE).close();
@@ -412,11 +400,10 @@ final class BlockingCalls {
     KvMap<String, String> map = mapOf(play);
     Lease lease = play.closable(Lease.open(play.kv, Lease.LONGEST));
     play.afterClose(UnavailableException.class);
-    play.disturbed(
-        () -> {
-          lease.register(map, "here", "first").update("second");
-          lease.close();
-        });
+    play.disturbed(() -> {
+      lease.register(map, "here", "first").update("second");
+      lease.close();
+    });
     lease.close();
     assertThat(map.get("here")).isNull();
   }
@@ -440,13 +427,12 @@ final class BlockingCalls {
           @Override
           public void apply(List<MapChange<String, String>> changes, long position) {}
         };
-    play.disturbed(
-        () -> {
-          try (BackgroundTask feed = fixed(play.kv).feed(handler)) {
-            play.closable(isLoaded::countDown);
-            assertThat(isLoaded.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
-          }
-        });
+    play.disturbed(() -> {
+      try (BackgroundTask feed = fixed(play.kv).feed(handler)) {
+        play.closable(isLoaded::countDown);
+        assertThat(isLoaded.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      }
+    });
     assertThat(loaded.get()).isEqualTo(FIXED_KEYS);
   }
 
@@ -454,12 +440,11 @@ final class BlockingCalls {
     KvMap<String, String> map = mapOf(play);
     map.put("a", "1");
     play.afterClose(UnavailableException.class);
-    play.disturbed(
-        () -> {
-          KvMirror<String, String> mirror = play.closable(map.mirror(10, PATIENCE));
-          mirror.await(map.put("b", "2").timestamp(), PATIENCE);
-          assertThat(mirror.stream().parallel().map(Map.Entry::getValue)).containsExactly("1", "2");
-        });
+    play.disturbed(() -> {
+      KvMirror<String, String> mirror = play.closable(map.mirror(10, PATIENCE));
+      mirror.await(map.put("b", "2").timestamp(), PATIENCE);
+      assertThat(mirror.stream().parallel().map(Map.Entry::getValue)).containsExactly("1", "2");
+    });
   }
 
   private static KvMap<String, String> mapOf(Play play) {
@@ -473,15 +458,14 @@ final class BlockingCalls {
     Lock lock = registry.obtain("shared");
     play.afterClose(UnavailableException.class);
     boolean isTimed = play.random.nextBoolean();
-    play.disturbed(
-        () -> {
-          if (isTimed) {
-            assertThat(lock.tryLock(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
-          } else {
-            lock.lock();
-          }
-          lock.unlock();
-        });
+    play.disturbed(() -> {
+      if (isTimed) {
+        assertThat(lock.tryLock(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      } else {
+        lock.lock();
+      }
+      lock.unlock();
+    });
     Lock rivals = play.own(new KvorumLockRegistry(play.kv, PATIENCE)).obtain("shared");
     assertThat(rivals.tryLock(PATIENCE.toSeconds() / 2, TimeUnit.SECONDS)).isTrue();
     rivals.unlock();
@@ -490,17 +474,16 @@ final class BlockingCalls {
   /* Threads of one process queue in memory, and a lock is reentrant for its thread. */
   private void sharedRegistry(Play play) throws Exception {
     Lock lock = stage.registry.obtain("of this process");
-    play.disturbed(
-        () -> {
-          lock.lock();
-          try {
-            assertThat(isInRegistryLock.getAndSet(true)).as("two holders").isFalse();
-            play.kv.counter(play.name).increment();
-          } finally {
-            isInRegistryLock.set(false);
-            lock.unlock();
-          }
-        });
+    play.disturbed(() -> {
+      lock.lock();
+      try {
+        assertThat(isInRegistryLock.getAndSet(true)).as("two holders").isFalse();
+        play.kv.counter(play.name).increment();
+      } finally {
+        isInRegistryLock.set(false);
+        lock.unlock();
+      }
+    });
   }
 
   private static void shedLock(Play play) throws Exception {
@@ -508,14 +491,13 @@ final class BlockingCalls {
     LockConfiguration job =
         new LockConfiguration(Instant.now(), play.name, PATIENCE, Duration.ZERO);
     play.afterClose(UnavailableException.class);
-    play.disturbed(
-        () -> {
-          try {
-            provider.lock(job).orElseThrow().unlock();
-          } catch (LockException e) {
-            throw e.getCause() instanceof KvException cause ? cause : e;
-          }
-        });
+    play.disturbed(() -> {
+      try {
+        provider.lock(job).orElseThrow().unlock();
+      } catch (LockException e) {
+        throw e.getCause() instanceof KvException cause ? cause : e;
+      }
+    });
     KvorumLockProvider rival = play.own(new KvorumLockProvider(play.kv, PATIENCE));
     await("the lock is free")
         .pollInSameThread()
@@ -579,12 +561,11 @@ final class BlockingCalls {
     KvNode.Builder copy =
         KvNode.builder().cluster(play.name + "-copy").dataDir(play.folder.resolve("copy"));
     AtomicBoolean isRestored = new AtomicBoolean();
-    play.disturbed(
-        () -> {
-          assertThat(BackupFolder.verify(backups).problems()).isEmpty();
-          copy.restore(backups);
-          isRestored.set(true);
-        });
+    play.disturbed(() -> {
+      assertThat(BackupFolder.verify(backups).problems()).isEmpty();
+      copy.restore(backups);
+      isRestored.set(true);
+    });
     if (!isRestored.get()) {
       copy.restore(backups);
     }
@@ -593,7 +574,7 @@ final class BlockingCalls {
 
   /* A backup of all groups waits for a move, and a node makes one move at a time. */
   private void groupsBackup(Play play) throws Exception {
-    try (var held = oneAtATime.hold()) {
+    synchronized (oneAtATime) {
       Play.Action backup = () -> play.node.groups().backup(play.folder);
       if (play.disturbed(backup) != null) {
         backup.run(); // the folder is free
@@ -607,7 +588,7 @@ final class BlockingCalls {
     map.putAll(Map.of("a", "1", "b", "2"));
     KeyRange range = KeyRange.prefix(bytes(map.prefix()));
     boolean isInFirst = play.name.startsWith(Stage.IN_FIRST_GROUP);
-    try (var held = oneAtATime.hold()) {
+    synchronized (oneAtATime) {
       Play.Action move =
           () ->
               play.node
@@ -621,13 +602,12 @@ final class BlockingCalls {
 
   private static void startAndClose(Play play) throws Exception {
     AtomicBoolean isWritten = new AtomicBoolean();
-    play.disturbed(
-        () -> {
-          try (KvNode node = loneNode(play)) {
-            node.kv().put(play.key(), play.key());
-            isWritten.set(true);
-          }
-        });
+    play.disturbed(() -> {
+      try (KvNode node = loneNode(play)) {
+        node.kv().put(play.key(), play.key());
+        isWritten.set(true);
+      }
+    });
     assertThat(play.own(loneNode(play)).kv().exists(play.key()) || !isWritten.get()).isTrue();
   }
 
@@ -659,29 +639,27 @@ final class BlockingCalls {
     Stream.of(UnavailableException.class, OutcomeUnknownException.class, IOException.class)
         .forEach(play::afterClose);
     play.afterInterrupt(IOException.class);
-    play.disturbed(
-        () -> {
-          walk(play.own(kv.openCursor(FIXED_RANGE)), false);
-          kv.counter(play.name).increment();
-          large.check(play.own(requireNonNull(kv.openStream(bytes("blobs")))));
-          assertThat(fixed(kv).keys().stream().toList()).isEqualTo(FIXED_KEYS);
-          kv.transact(tx -> fixed(kv).in(tx).get("0001"));
-        });
+    play.disturbed(() -> {
+      walk(play.own(kv.openCursor(FIXED_RANGE)), false);
+      kv.counter(play.name).increment();
+      large.check(play.own(requireNonNull(kv.openStream(bytes("blobs")))));
+      assertThat(fixed(kv).keys().stream().toList()).isEqualTo(FIXED_KEYS);
+      kv.transact(tx -> fixed(kv).in(tx).get("0001"));
+    });
   }
 
   private static void loneStore(Play play) throws Exception {
     MvccStore store = play.closable(RocksMvccStore.open(play.folder, StoreOptions.defaults()));
     store.applyMutations(fixedEntries(), List.of(), 0, 1);
-    play.disturbed(
-        () -> {
-          walk(play.closable(store.openCursor(FIXED_RANGE, MvccStore.LATEST, false)), false);
-          ByteArrayOutputStream copy = new ByteArrayOutputStream();
-          MvccSnapshot snapshot = play.closable(store.snapshot());
-          snapshot.writeTo(copy);
-          store.put(play.key(), play.key());
-          store.compact(store.lastCommitTs(), Cancellation.NEVER);
-          store.restore(new ByteArrayInputStream(copy.toByteArray()));
-        });
+    play.disturbed(() -> {
+      walk(play.closable(store.openCursor(FIXED_RANGE, MvccStore.LATEST, false)), false);
+      ByteArrayOutputStream copy = new ByteArrayOutputStream();
+      MvccSnapshot snapshot = play.closable(store.snapshot());
+      snapshot.writeTo(copy);
+      store.put(play.key(), play.key());
+      store.compact(store.lastCommitTs(), Cancellation.NEVER);
+      store.restore(new ByteArrayInputStream(copy.toByteArray()));
+    });
     store.close();
     MvccStore reopened = play.own(RocksMvccStore.open(play.folder, StoreOptions.defaults()));
     assertThat(reopened.scan(FIXED_RANGE, 10_000)).hasSameSizeAs(FIXED_KEYS);

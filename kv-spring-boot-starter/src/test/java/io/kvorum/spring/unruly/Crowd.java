@@ -73,14 +73,13 @@ final class Crowd {
   }
 
   private void add(long key, boolean inBothGroups) {
-    kv.transact(
-        tx -> {
-          first.in(tx).put(key, first.in(tx).getOrDefault(key, 0L) + 1);
-          if (inBothGroups) {
-            second.in(tx).put(key, key);
-          }
-          return null;
-        });
+    kv.transact(tx -> {
+      first.in(tx).put(key, first.in(tx).getOrDefault(key, 0L) + 1);
+      if (inBothGroups) {
+        second.in(tx).put(key, key);
+      }
+      return null;
+    });
     added.incrementAndGet();
   }
 }

@@ -119,7 +119,7 @@ final class Stage implements AutoCloseable {
   }
 
   private void checkHashes(String group, Function<KvNode, ReplicaHash> hashOf) {
-    var unused =
+    var _ =
         SameHash.await(
             cluster.ids(),
             id -> {

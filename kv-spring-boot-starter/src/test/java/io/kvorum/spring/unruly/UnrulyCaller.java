@@ -113,13 +113,12 @@ final class UnrulyCaller {
 
   private void round(List<Disturbance> disturbances) throws InterruptedException {
     List<Play> round = new ArrayList<>();
-    calls.forEach(
-        (name, call) -> {
-          Disturbance one = disturbances.get(random.nextInt(disturbances.size()));
-          for (Disturbance how : BlockingCalls.SLOW.contains(name) ? List.of(one) : disturbances) {
-            round.add(new Play(name, plays++, call, stage, how, random.nextLong()));
-          }
-        });
+    calls.forEach((name, call) -> {
+      Disturbance one = disturbances.get(random.nextInt(disturbances.size()));
+      for (Disturbance how : BlockingCalls.SLOW.contains(name) ? List.of(one) : disturbances) {
+        round.add(new Play(name, plays++, call, stage, how, random.nextLong()));
+      }
+    });
     Collections.shuffle(round, random);
     for (int first = 0; first < round.size(); first += BATCH) {
       List<Play> batch = round.subList(first, Math.min(first + BATCH, round.size()));
@@ -131,7 +130,7 @@ final class UnrulyCaller {
   }
 
   private void submit(Play play) {
-    var unused = CompletableFuture.runAsync(() -> perform(play), threads);
+    var _ = CompletableFuture.runAsync(() -> perform(play), threads);
   }
 
   private void acquire(int count) throws InterruptedException {

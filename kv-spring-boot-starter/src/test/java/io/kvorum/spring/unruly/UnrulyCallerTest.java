@@ -12,8 +12,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,11 +31,9 @@ class UnrulyCallerTest {
     play(4 * EFFORT, 0);
   }
 
-  /** The gate runs it on JDK 21. From JDK 24 on, a monitor pins no thread. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  @Tag("virtual")
-  @EnabledForJreRange(min = JRE.JAVA_21, disabledReason = "needs virtual threads")
+  @Tag("gate")
   void noVirtualThreadParksWhileItIsPinned(int carriers) throws Exception {
     play(EFFORT, carriers);
   }

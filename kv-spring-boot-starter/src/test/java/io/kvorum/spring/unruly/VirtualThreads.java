@@ -21,23 +21,26 @@ import jdk.jfr.consumer.RecordingFile;
 final class VirtualThreads implements Executor, AutoCloseable {
 
   private static final String PINNED = "jdk.VirtualThreadPinned";
-  private static final String CONTROL = "parkInAMonitor";
+  private static final String CONTROL = "$Control.<clinit>";
 
   private final Recording recording = new Recording();
   private final Path file;
   private final Executor threads;
 
-  VirtualThreads(int carriers, Path folder) throws ReflectiveOperationException {
+  VirtualThreads(int carriers, Path folder) {
     System.setProperty("jdk.virtualThreadScheduler.parallelism", Integer.toString(carriers));
     file = folder.resolve("pins.jfr");
-    threads = (Executor) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+    threads = Executors.newVirtualThreadPerTaskExecutor();
     recording.enable(PINNED).withThreshold(Duration.ZERO).withStackTrace();
     recording.start();
-    CompletableFuture.runAsync(this::parkInAMonitor, threads).join();
+    CompletableFuture.runAsync(Control::new, threads).join();
   }
 
-  private synchronized void parkInAMonitor() {
-    LockSupport.parkNanos(1_000_000);
+  /** A thread is pinned while it initialises a class. */
+  private static final class Control {
+    static {
+      LockSupport.parkNanos(1_000_000);
+    }
   }
 
   @Override
@@ -55,7 +58,7 @@ final class VirtualThreads implements Executor, AutoCloseable {
             .collect(Collectors.toSet());
     assertThat(stacks.removeIf(stack -> stack.contains(CONTROL)))
         .as("the control is recorded")
-        .isEqualTo(Runtime.version().feature() < 24);
+        .isTrue();
     // The JVM pins a thread that loads or initialises a class, once.
     stacks.removeIf(stack -> stack.contains("<clinit>") || stack.contains(".loadClass:"));
     assertThat(stacks).as("pinned parks").isEmpty();
@@ -63,13 +66,12 @@ final class VirtualThreads implements Executor, AutoCloseable {
 
   private static String stackOf(RecordedEvent pin) {
     return pin.getStackTrace().getFrames().stream()
-        .map(
-            frame ->
-                frame.getMethod().getType().getName()
-                    + "."
-                    + frame.getMethod().getName()
-                    + ":"
-                    + frame.getLineNumber())
+        .map(frame ->
+            frame.getMethod().getType().getName()
+                + "."
+                + frame.getMethod().getName()
+                + ":"
+                + frame.getLineNumber())
         .collect(joining("\n  ", "\n", "\n"));
   }
 

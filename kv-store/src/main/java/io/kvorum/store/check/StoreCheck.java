@@ -89,11 +89,10 @@ public final class StoreCheck {
       return new Report(0, 0, List.of("the format version is missing, or unknown"));
     }
     RecordChecker checker = new RecordChecker(records);
-    records.forEach(
-        (key, value) -> {
-          checker.check(key, value);
-          progress.accept(1);
-        });
+    records.forEach((key, value) -> {
+      checker.check(key, value);
+      progress.accept(1);
+    });
     return checker.report();
   }
 }

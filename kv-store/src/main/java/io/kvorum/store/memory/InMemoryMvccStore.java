@@ -127,25 +127,23 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public MvccCursor openCursor(KeyRange range, long ts, boolean reverse) {
-    return call(
-        () ->
-            plain.cursor(
-                range,
-                ts,
-                () -> {
-                  MemoryCursor cursor = cursor(range, ts, reverse);
-                  handles.add(cursor);
-                  return cursor;
-                }));
+    return call(() ->
+        plain.cursor(
+            range,
+            ts,
+            () -> {
+              MemoryCursor cursor = cursor(range, ts, reverse);
+              handles.add(cursor);
+              return cursor;
+            }));
   }
 
   @Override
   public OptionalLong latestCommitTs(byte[] key) {
-    return call(
-        () -> {
-          ArgumentChecks.readKey(key);
-          return plain.showing(() -> content.latestCommitTs(key));
-        });
+    return call(() -> {
+      ArgumentChecks.readKey(key);
+      return plain.showing(() -> content.latestCommitTs(key));
+    });
   }
 
   @Override
@@ -169,11 +167,10 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public OptionalLong nextGarbageTs(long ts) {
-    return call(
-        () -> {
-          ArgumentChecks.timestamp(ts, "ts");
-          return content.nextGarbageTs(ts);
-        });
+    return call(() -> {
+      ArgumentChecks.timestamp(ts, "ts");
+      return content.nextGarbageTs(ts);
+    });
   }
 
   @Override
@@ -197,17 +194,15 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   }
 
   private void writePlain(byte[] key, LongFunction<Version> version) {
-    call(
-        () ->
-            inTurn(
-                now -> {
-                  plain.write(
-                      key,
-                      now.lastCommitTs(),
-                      now.minRetainedTs(),
-                      commitTs -> content = now.write(key, version.apply(commitTs)));
-                  return content;
-                }));
+    call(() ->
+        inTurn(now -> {
+          plain.write(
+              key,
+              now.lastCommitTs(),
+              now.minRetainedTs(),
+              commitTs -> content = now.write(key, version.apply(commitTs)));
+          return content;
+        }));
   }
 
   @Override
@@ -287,16 +282,15 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public RaftBatch openRaftBatch() {
-    return call(
-        () -> {
-          takeTurn();
-          turn.keep();
-          plain.endSharing();
-          MemoryRaftBatch batch =
-              new MemoryRaftBatch(content, conflicts, next -> content = next, this::release);
-          handles.add(batch);
-          return batch;
-        });
+    return call(() -> {
+      takeTurn();
+      turn.keep();
+      plain.endSharing();
+      MemoryRaftBatch batch =
+          new MemoryRaftBatch(content, conflicts, next -> content = next, this::release);
+      handles.add(batch);
+      return batch;
+    });
   }
 
   @Override
@@ -331,49 +325,45 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public MvccSnapshot snapshot() {
-    return call(
-        () -> {
-          takeTurn(); // as the store on disk does
-          try {
-            plain.endSharing();
-            MemorySnapshot snapshot = new MemorySnapshot(handles, content);
-            handles.add(snapshot);
-            return snapshot;
-          } finally {
-            turn.give();
-          }
-        });
+    return call(() -> {
+      takeTurn(); // as the store on disk does
+      try {
+        plain.endSharing();
+        MemorySnapshot snapshot = new MemorySnapshot(handles, content);
+        handles.add(snapshot);
+        return snapshot;
+      } finally {
+        turn.give();
+      }
+    });
   }
 
   @Override
   public void restore(InputStream in) {
-    call(
-        () -> {
-          ArgumentChecks.stream(in);
-          replaceWith(() -> ContentStream.read(in));
-          return true;
-        });
+    call(() -> {
+      ArgumentChecks.stream(in);
+      replaceWith(() -> ContentStream.read(in));
+      return true;
+    });
   }
 
   @Override
   public LogPosition checkpoint(Path dir) {
-    return call(
-        () -> {
-          ArgumentChecks.newDirectory(dir);
-          Content now = content;
-          CheckpointFile.write(now, dir);
-          return now.applied();
-        });
+    return call(() -> {
+      ArgumentChecks.newDirectory(dir);
+      Content now = content;
+      CheckpointFile.write(now, dir);
+      return now.applied();
+    });
   }
 
   @Override
   public void installCheckpoint(Path dir) {
-    call(
-        () -> {
-          ArgumentChecks.existingDirectory(dir);
-          replaceWith(() -> CheckpointFile.read(dir));
-          return true;
-        });
+    call(() -> {
+      ArgumentChecks.existingDirectory(dir);
+      replaceWith(() -> CheckpointFile.read(dir));
+      return true;
+    });
   }
 
   /** Returns the applied position, because this store has no separate durable state. */
@@ -390,32 +380,29 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   @Override
   public byte @Nullable [] getRecord(byte[] key) {
-    return call(
-        () -> {
-          ArgumentChecks.recordKey(key);
-          byte[] value = content.records().get(key);
-          return value == null ? null : value.clone();
-        });
+    return call(() -> {
+      ArgumentChecks.recordKey(key);
+      byte[] value = content.records().get(key);
+      return value == null ? null : value.clone();
+    });
   }
 
   @Override
   public List<KeyValue> scanRecords(KeyRange range, int limit) {
-    return call(
-        () -> {
-          ArgumentChecks.range(range);
-          return content.scanRecords(range, limit);
-        });
+    return call(() -> {
+      ArgumentChecks.range(range);
+      return content.scanRecords(range, limit);
+    });
   }
 
   @Override
   public RecordCursor openRecords(KeyRange range) {
-    return call(
-        () -> {
-          ArgumentChecks.range(range);
-          MemoryRecordCursor cursor = new MemoryRecordCursor(handles, content, range);
-          handles.add(cursor);
-          return cursor;
-        });
+    return call(() -> {
+      ArgumentChecks.range(range);
+      MemoryRecordCursor cursor = new MemoryRecordCursor(handles, content, range);
+      handles.add(cursor);
+      return cursor;
+    });
   }
 
   @Override
@@ -455,11 +442,10 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     gate.enter();
     try {
       check.run();
-      return inTurn(
-          now -> {
-            plain.endSharing();
-            return change.apply(now);
-          });
+      return inTurn(now -> {
+        plain.endSharing();
+        return change.apply(now);
+      });
     } catch (WriteConflictException e) {
       conflicts.add(e.kind(), e.key());
       throw e;
@@ -498,14 +484,13 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   }
 
   private void replaceWith(Supplier<Content> source) {
-    inTurn(
-        now -> {
-          plain.endSharing();
-          turn.keep();
-          Content next = source.get();
-          handles.closeAll(false);
-          return next;
-        });
+    inTurn(now -> {
+      plain.endSharing();
+      turn.keep();
+      Content next = source.get();
+      handles.closeAll(false);
+      return next;
+    });
   }
 
   /** Compacts some keys from the given key on; returns the key to go on with, null at the end. */
@@ -517,17 +502,16 @@ public final class InMemoryMvccStore implements CheckpointableStore {
       step.add(entry.getKey());
       entry = before.keys().higherEntry(entry.getKey());
     }
-    inTurn(
-        now -> {
-          Content next = now;
-          // A restore may have come between: then its watermark rules, and this compaction is over.
-          if (now.minRetainedTs() >= minTs) {
-            for (byte[] key : step) {
-              next = next.compact(key, minTs);
-            }
-          }
-          return next;
-        });
+    inTurn(now -> {
+      Content next = now;
+      // A restore may have come between: then its watermark rules, and this compaction is over.
+      if (now.minRetainedTs() >= minTs) {
+        for (byte[] key : step) {
+          next = next.compact(key, minTs);
+        }
+      }
+      return next;
+    });
     return entry == null ? null : entry.getKey();
   }
 
@@ -552,15 +536,14 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   private <T> List<T> scan(
       KeyRange range, int limit, long ts, boolean reverse, Function<MvccCursor, T> read) {
-    return call(
-        () -> {
-          MemoryCursor cursor = cursor(range, ts, reverse);
-          List<T> found = new ArrayList<>();
-          while (found.size() < limit && cursor.next()) {
-            found.add(read.apply(cursor));
-          }
-          return found;
-        });
+    return call(() -> {
+      MemoryCursor cursor = cursor(range, ts, reverse);
+      List<T> found = new ArrayList<>();
+      while (found.size() < limit && cursor.next()) {
+        found.add(read.apply(cursor));
+      }
+      return found;
+    });
   }
 
   private static void checkPrefix(byte[] prefix, byte @Nullable [] excludePrefix, long commitTs) {

@@ -237,10 +237,9 @@ final class BlockCount {
 
   private boolean isDeletedLater(KeyRange keys) {
     return source.view().prefixDeletes().stream()
-        .anyMatch(
-            delete ->
-                delete.commitTs() > ts
-                    && !KeyRange.prefix(delete.prefix()).intersection(keys).isEmpty());
+        .anyMatch(delete ->
+            delete.commitTs() > ts
+                && !KeyRange.prefix(delete.prefix()).intersection(keys).isEmpty());
   }
 
   private byte[] near(CountedBlock block) {

@@ -49,14 +49,14 @@ final class ColdKeys implements Prefetching, Prefetcher.Source {
   @Override
   public void begin(List<byte[]> keys) {
     if (isCold()) {
-      CompletableFuture<?> unused = fetch(keys);
+      var _ = fetch(keys);
     }
   }
 
   @Override
   public void begin(Supplier<List<byte[]>> keys, long bytes) {
     if (isCold()) {
-      CompletableFuture<?> unused = prefetcher.begin(this, keys, bytes);
+      var _ = prefetcher.begin(this, keys, bytes);
     }
   }
 

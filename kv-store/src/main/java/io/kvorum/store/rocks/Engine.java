@@ -172,7 +172,7 @@ final class Engine implements AutoCloseable {
 
   /** Stops it because of a failure that something else has met. */
   void fail(RuntimeException cause) {
-    StoreFailedException unused =
+    var _ =
         failStop.fail(
             cause instanceof StoreFailedException failure
                 ? failure

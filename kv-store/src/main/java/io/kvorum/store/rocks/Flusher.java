@@ -5,7 +5,6 @@ import io.kvorum.api.FlushSchedule;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.store.rocks.db.FailStop;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +33,7 @@ final class Flusher implements AutoCloseable {
   private final FailStop failStop;
   private final Runnable flush;
   private final Runnable alarm = this::flushIfDue;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private long bytes; // written since the last flush began
@@ -61,7 +60,7 @@ final class Flusher implements AutoCloseable {
    * @throws StoreFailedException if the flush has failed, or takes longer than it may
    */
   void awaitRoom() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       failStop.check();
       if (!flushing || !isFull()) {
         return;
@@ -84,14 +83,14 @@ final class Flusher implements AutoCloseable {
       if (end - System.nanoTime() <= 0) {
         return false;
       }
-      mutex.await(end - System.nanoTime());
+      TimeUnit.NANOSECONDS.timedWait(mutex, end - System.nanoTime());
     }
     return true;
   }
 
   /** Counts a write that only the memtable has. */
   void wrote(long moreBytes, long moreEntries) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       boolean isFirst = bytes == 0;
       if (isFirst) {
         oldestNanos = System.nanoTime();
@@ -110,7 +109,7 @@ final class Flusher implements AutoCloseable {
 
   /** Begins a flush, or sets the alarm for it. The end of a running flush calls this again. */
   private void flushIfDue() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (closed || flushing || bytes == 0) {
         return;
       }
@@ -146,30 +145,30 @@ final class Flusher implements AutoCloseable {
   }
 
   private void fail(Throwable cause) {
-    StoreFailedException unused =
+    var _ =
         failStop.fail(
             new StoreFailedException("could not flush the store to disk: " + cause, cause));
     stop();
   }
 
   private void ended() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       flushing = false;
       flushIfDue();
-      mutex.signalAll();
+      mutex.notifyAll();
     }
   }
 
   private void stop() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       closed = true;
       FlushAlarms.cancel(alarm);
-      mutex.signalAll();
+      mutex.notifyAll();
     }
   }
 
   private @Nullable Thread lastThread() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return thread;
     }
   }

@@ -167,13 +167,12 @@ final class LiveEngine implements AutoCloseable {
       next.database().reportTo(coldKeys.costs());
       next.writesUnder(mutex);
       engine.database().closing();
-      users.exclusively(
-          () -> {
-            Engine old = engine;
-            engine = next;
-            next.onFailure(failureListener);
-            old.discard();
-          });
+      users.exclusively(() -> {
+        Engine old = engine;
+        engine = next;
+        next.onFailure(failureListener);
+        old.discard();
+      });
       tombstones.resume();
       generations.deleteOthers();
     } finally {
@@ -193,16 +192,15 @@ final class LiveEngine implements AutoCloseable {
     replacement.lock(); // not the write mutex: an unended raft batch may hold that
     try {
       engine.database().closing();
-      users.close(
-          () -> {
-            try {
-              engine.close();
-            } finally {
-              if (engine.isClosed()) {
-                generations.close();
-              }
-            }
-          });
+      users.close(() -> {
+        try {
+          engine.close();
+        } finally {
+          if (engine.isClosed()) {
+            generations.close();
+          }
+        }
+      });
     } finally {
       replacement.unlock();
     }

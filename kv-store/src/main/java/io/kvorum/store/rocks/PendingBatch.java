@@ -279,6 +279,7 @@ final class PendingBatch {
   }
 
   /** F3: notes that a collector has to look at the key once the watermark reaches {@code ts}. */
+  @SuppressWarnings("ReferenceEquality")
   private void collectAt(long ts, byte[] key) {
     List<byte[]> keys = garbage.computeIfAbsent(ts, t -> new ArrayList<>());
     if (keys.isEmpty() || keys.get(keys.size() - 1) != key) {

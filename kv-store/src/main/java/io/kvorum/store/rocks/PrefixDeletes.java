@@ -179,7 +179,7 @@ final class PrefixDeletes {
   /** Writes the next tombstones of the oldest delete; returns whether any delete still stands. */
   boolean step(int keys) {
     if (!standing.stored.isEmpty()) {
-      boolean unused = step(standing.stored.get(0), keys);
+      var _ = step(standing.stored.get(0), keys);
     }
     return !standing.stored.isEmpty();
   }
@@ -188,7 +188,7 @@ final class PrefixDeletes {
   boolean stepUpTo(long ts) {
     for (Stored stored : standing.stored) {
       if (stored.delete.commitTs() <= ts) {
-        boolean unused = step(stored, KEYS_PER_STEP);
+        var _ = step(stored, KEYS_PER_STEP);
         return true;
       }
     }

@@ -44,7 +44,7 @@ final class RangeCheck {
     RangeCounts counts = engine.counts();
     if (counts.hasBlockIn(range) || !check.walks(range, SHORT_BLOCKS * counts.blockKeys())) {
       KeyRange rest = check.passUnchanged(engine);
-      boolean unused = rest == null || check.walks(rest, Long.MAX_VALUE);
+      var _ = rest == null || check.walks(rest, Long.MAX_VALUE);
     }
     return check.changed;
   }

@@ -125,7 +125,7 @@ final class RangeCounts {
   void awaitWalkFrom(byte[] bound, boolean reverse, long millis) {
     CountDownLatch stop = nextStop;
     try {
-      boolean unused = isWalkedFrom(bound, reverse) && stop.await(millis, TimeUnit.MILLISECONDS);
+      var _ = isWalkedFrom(bound, reverse) && stop.await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

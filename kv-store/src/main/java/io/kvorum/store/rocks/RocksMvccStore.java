@@ -134,7 +134,7 @@ public final class RocksMvccStore implements CheckpointableStore {
     StackReserve.check();
     // Both refuse before anything is made. The path first: where it is wrong the JDK has no
     // management beans either, which are asked for the memory.
-    String unused = NativePath.of(directory);
+    var _ = NativePath.of(directory);
     MemoryBudget.ofStore(options);
     RocksLibrary.load();
     Generations generations = Generations.open(directory, options, cache, limits, durability);
@@ -146,11 +146,10 @@ public final class RocksMvccStore implements CheckpointableStore {
       throw e;
     }
     try {
-      return live.writing(
-          () -> {
-            live.tombstones().resume();
-            return new RocksMvccStore(live, options, generations, durability.fsmSyncMode());
-          });
+      return live.writing(() -> {
+        live.tombstones().resume();
+        return new RocksMvccStore(live, options, generations, durability.fsmSyncMode());
+      });
     } catch (RuntimeException | Error e) {
       live.close();
       throw e;
@@ -159,14 +158,13 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   /** For tests: writes memtables into table files; with {@code merge}, then merges all of them. */
   public void rewriteFiles(boolean merge) {
-    live.writing(
-        () -> {
-          live.get().database().flush();
-          if (merge) {
-            live.get().database().mergeFiles();
-          }
-          return true;
-        });
+    live.writing(() -> {
+      live.get().database().flush();
+      if (merge) {
+        live.get().database().mergeFiles();
+      }
+      return true;
+    });
   }
 
   /**
@@ -427,10 +425,8 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public RecordCursor openRecords(KeyRange range) {
     ArgumentChecks.range(range);
-    return live.reading(
-        () ->
-            new RocksRecordCursor(
-                live.users(), live.get().view(), range.isEmpty() ? EMPTY : range));
+    return live.reading(() ->
+        new RocksRecordCursor(live.users(), live.get().view(), range.isEmpty() ? EMPTY : range));
   }
 
   /**
@@ -475,22 +471,21 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   private void writePlain(byte[] key, LongFunction<byte[]> version) {
-    live.writing(
-        () -> {
-          Engine engine = live.get();
-          Timestamps now = engine.timestamps();
-          plain.write(
-              key,
-              now.lastCommitTs(),
-              now.minRetainedTs(),
-              commitTs -> {
-                ArgumentChecks.aboveWatermark(commitTs, now.minRetainedTs());
-                PendingBatch batch = engine.begin();
-                batch.write(key, version.apply(commitTs));
-                engine.commitDirect(batch);
-              });
-          return true;
-        });
+    live.writing(() -> {
+      Engine engine = live.get();
+      Timestamps now = engine.timestamps();
+      plain.write(
+          key,
+          now.lastCommitTs(),
+          now.minRetainedTs(),
+          commitTs -> {
+            ArgumentChecks.aboveWatermark(commitTs, now.minRetainedTs());
+            PendingBatch batch = engine.begin();
+            batch.write(key, version.apply(commitTs));
+            engine.commitDirect(batch);
+          });
+      return true;
+    });
   }
 
   @Override
@@ -563,17 +558,16 @@ public final class RocksMvccStore implements CheckpointableStore {
   /** Commits what {@code build} put into the batch if it returns true. */
   private boolean writeDirect(long commitTs, Function<PendingBatch, Boolean> build) {
     ArgumentChecks.timestamp(commitTs, "commitTs");
-    return live.writing(
-        () -> {
-          ArgumentChecks.aboveWatermark(commitTs, live.get().timestamps().minRetainedTs());
-          plain.endSharing();
-          PendingBatch batch = live.get().begin();
-          boolean write = build.apply(batch);
-          if (write) {
-            live.get().commitDirect(batch);
-          }
-          return write;
-        });
+    return live.writing(() -> {
+      ArgumentChecks.aboveWatermark(commitTs, live.get().timestamps().minRetainedTs());
+      plain.endSharing();
+      PendingBatch batch = live.get().begin();
+      boolean write = build.apply(batch);
+      if (write) {
+        live.get().commitDirect(batch);
+      }
+      return write;
+    });
   }
 
   /** For a step that runs as the only writer, and after which plain writes need a new timestamp. */
@@ -679,7 +673,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   public LogPosition checkpoint(Path dir) {
     StackReserve.check();
     Preconditions.notNull(dir, "dir");
-    String unused = NativePath.of(dir);
+    var _ = NativePath.of(dir);
     ArgumentChecks.newDirectory(dir);
     generations.checkNotOwn(dir);
     return live.reading(() -> generations.copy(live.get(), dir));

@@ -42,35 +42,32 @@ final class RocksRaftBatch implements RaftBatch {
   public byte @Nullable [] getAt(byte[] key, long ts) {
     ArgumentChecks.readKey(key);
     ArgumentChecks.timestamp(ts, "ts");
-    return call(
-        () -> {
-          byte[] version = liveAt(key, ts);
-          return version == null ? null : VersionBytes.value(key, version);
-        });
+    return call(() -> {
+      byte[] version = liveAt(key, ts);
+      return version == null ? null : VersionBytes.value(key, version);
+    });
   }
 
   @Override
   public @Nullable LargeReference largeAt(byte[] key, long ts) {
     ArgumentChecks.readKey(key);
     ArgumentChecks.timestamp(ts, "ts");
-    return call(
-        () -> {
-          byte[] version = liveAt(key, ts);
-          return version != null && VersionBytes.isLarge(version)
-              ? VersionBytes.reference(version)
-              : null;
-        });
+    return call(() -> {
+      byte[] version = liveAt(key, ts);
+      return version != null && VersionBytes.isLarge(version)
+          ? VersionBytes.reference(version)
+          : null;
+    });
   }
 
   @Override
   public long expiryAt(byte[] key, long ts) {
     ArgumentChecks.readKey(key);
     ArgumentChecks.timestamp(ts, "ts");
-    return call(
-        () -> {
-          byte[] version = liveAt(key, ts);
-          return version == null ? 0L : VersionBytes.expireAt(version);
-        });
+    return call(() -> {
+      byte[] version = liveAt(key, ts);
+      return version == null ? 0L : VersionBytes.expireAt(version);
+    });
   }
 
   private byte @Nullable [] liveAt(byte[] key, long ts) {
@@ -82,13 +79,10 @@ final class RocksRaftBatch implements RaftBatch {
   @Override
   public OptionalLong latestCommitTs(byte[] key) {
     ArgumentChecks.readKey(key);
-    return call(
-        () -> {
-          byte[] newest = pending.newest(key);
-          return newest == null
-              ? OptionalLong.empty()
-              : OptionalLong.of(VersionBytes.commitTs(newest));
-        });
+    return call(() -> {
+      byte[] newest = pending.newest(key);
+      return newest == null ? OptionalLong.empty() : OptionalLong.of(VersionBytes.commitTs(newest));
+    });
   }
 
   @Override
@@ -105,64 +99,58 @@ final class RocksRaftBatch implements RaftBatch {
 
   @Override
   public void prefetch(List<byte[]> keys) {
-    run(
-        () -> {
-          long full = pending.approximateBytes() + PREFETCH_BYTES;
-          ColdKeys.Lookahead ahead = live.coldKeys().lookahead(keys);
-          for (byte[] key : keys) {
-            if (pending.approximateBytes() < full) {
-              ahead.next();
-              pending.newest(key);
-            }
-          }
-        });
+    run(() -> {
+      long full = pending.approximateBytes() + PREFETCH_BYTES;
+      ColdKeys.Lookahead ahead = live.coldKeys().lookahead(keys);
+      for (byte[] key : keys) {
+        if (pending.approximateBytes() < full) {
+          ahead.next();
+          pending.newest(key);
+        }
+      }
+    });
   }
 
   @Override
   public void applyMutationsRaft(
       List<Mutation> mutations, List<byte[]> readKeys, long startTs, long commitTs) {
     ArgumentChecks.OF_LOG.apply(mutations, readKeys, startTs, commitTs);
-    run(
-        () -> {
-          ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
-          Mutations.apply(
-              pending, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
-        });
+    run(() -> {
+      ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
+      Mutations.apply(pending, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
+    });
   }
 
   @Override
   public void putLargeRaft(byte[] key, LargeReference large, long commitTs, long expireAt) {
     ArgumentChecks.large(key, large, commitTs, expireAt);
-    run(
-        () -> {
-          ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
-          pending.write(key, VersionBytes.large(commitTs, large, expireAt));
-        });
+    run(() -> {
+      ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
+      pending.write(key, VersionBytes.large(commitTs, large, expireAt));
+    });
   }
 
   @Override
   public void deletePrefixAtRaft(byte[] prefix, byte @Nullable [] excludePrefix, long commitTs) {
     ArgumentChecks.prefix(prefix, excludePrefix);
     ArgumentChecks.timestamp(commitTs, "commitTs");
-    run(
-        () -> {
-          ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
-          byte[] exclude = excludePrefix == null ? null : excludePrefix.clone();
-          pending.deletePrefix(new PrefixDelete(prefix.clone(), exclude, commitTs));
-        });
+    run(() -> {
+      ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
+      byte[] exclude = excludePrefix == null ? null : excludePrefix.clone();
+      pending.deletePrefix(new PrefixDelete(prefix.clone(), exclude, commitTs));
+    });
   }
 
   @Override
   public @Nullable Conflict firstConflict(
       List<Mutation> mutations, List<byte[]> readKeys, long startTs, long commitTs) {
     ArgumentChecks.OF_LOG.apply(mutations, readKeys, startTs, commitTs);
-    return call(
-        () -> {
-          ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
-          checkReadable(startTs);
-          return Mutations.firstConflict(
-              pending, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
-        });
+    return call(() -> {
+      ArgumentChecks.aboveWatermark(commitTs, pending.minRetainedTs());
+      checkReadable(startTs);
+      return Mutations.firstConflict(
+          pending, mutations, readKeys, startTs, commitTs, conflicts, live.coldKeys());
+    });
   }
 
   @Override
@@ -170,11 +158,10 @@ final class RocksRaftBatch implements RaftBatch {
     ArgumentChecks.range(range);
     ArgumentChecks.timestamp(ts, "ts");
     ArgumentChecks.timestamp(until, "until");
-    return call(
-        () -> {
-          checkReadable(ts);
-          return RangeCheck.firstKeyChanged(engine, pending, range, ts, until, maxKeys);
-        });
+    return call(() -> {
+      checkReadable(ts);
+      return RangeCheck.firstKeyChanged(engine, pending, range, ts, until, maxKeys);
+    });
   }
 
   @Override
@@ -239,13 +226,12 @@ final class RocksRaftBatch implements RaftBatch {
 
   @Override
   public void commit(LogPosition position) {
-    run(
-        () -> {
-          checkThread();
-          ArgumentChecks.advances(position, engine.applied());
-          engine.commitRaft(pending, position);
-          live.tombstones().follow(pending);
-        });
+    run(() -> {
+      checkThread();
+      ArgumentChecks.advances(position, engine.applied());
+      engine.commitRaft(pending, position);
+      live.tombstones().follow(pending);
+    });
     close();
   }
 
@@ -258,11 +244,10 @@ final class RocksRaftBatch implements RaftBatch {
   }
 
   private void run(Runnable action) {
-    call(
-        () -> {
-          action.run();
-          return true;
-        });
+    call(() -> {
+      action.run();
+      return true;
+    });
   }
 
   /** Enough for a call that does not reach the database, and so is no user of it. */

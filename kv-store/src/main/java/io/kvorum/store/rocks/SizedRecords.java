@@ -47,9 +47,8 @@ final class SizedRecords {
     for (KeyRange gone : deleted) {
       List.copyOf(Ranges.within(records, gone).keySet()).forEach(this::remove);
     }
-    written.forEach(
-        (key, value) ->
-            value.ifPresentOrElse(present -> put(new KeyValue(key, present)), () -> remove(key)));
+    written.forEach((key, value) ->
+        value.ifPresentOrElse(present -> put(new KeyValue(key, present)), () -> remove(key)));
   }
 
   void put(KeyValue record) {

@@ -177,17 +177,16 @@ final class StateRecords {
     if (!deleted.isEmpty()) {
       cache.forgetAll();
     }
-    written.forEach(
-        (key, value) -> {
-          if (spaceOf(key) == null) {
-            cache.put(
-                new HashedKey(key),
-                value
-                    .filter(present -> present.length < NewestCache.MAX_ENTRY)
-                    .map(StateRecords::marked)
-                    .orElse(null));
-          }
-        });
+    written.forEach((key, value) -> {
+      if (spaceOf(key) == null) {
+        cache.put(
+            new HashedKey(key),
+            value
+                .filter(present -> present.length < NewestCache.MAX_ENTRY)
+                .map(StateRecords::marked)
+                .orElse(null));
+      }
+    });
     tail.wasWritten(deleted, written);
   }
 

@@ -108,11 +108,10 @@ public final class StoreFiles {
    * and not beside {@link #compact}.
    */
   public void compactSkipped() {
-    live.reading(
-        () -> {
-          live.get().database().compactSkipped();
-          return true;
-        });
+    live.reading(() -> {
+      live.get().database().compactSkipped();
+      return true;
+    });
   }
 
   /** Ends the slice that is being compacted early, and {@link #compact} with it. */

@@ -90,10 +90,8 @@ public final class StoredRecords implements AutoCloseable {
       Path generation =
           directory
               .current()
-              .orElseThrow(
-                  () ->
-                      new InvalidArgumentException(
-                          dir + " is not a store: it has no CURRENT file"));
+              .orElseThrow(() ->
+                  new InvalidArgumentException(dir + " is not a store: it has no CURRENT file"));
       return open(directory, generation);
     } catch (RuntimeException | Error e) {
       directory.close();

@@ -59,12 +59,11 @@ final class TombstoneWriter {
 
   /** Writes the next tombstones; returns whether a delete still stands. */
   boolean step() {
-    return live.writing(
-        () -> {
-          boolean more = live.get().prefixDeletes().step(pace.keysPerStep());
-          isRunning &= more;
-          return more;
-        });
+    return live.writing(() -> {
+      boolean more = live.get().prefixDeletes().step(pace.keysPerStep());
+      isRunning &= more;
+      return more;
+    });
   }
 
   private void run() {
@@ -84,7 +83,7 @@ final class TombstoneWriter {
     Thread last = thread;
     try {
       if (last != null && !last.equals(Thread.currentThread())) {
-        boolean unused = Blocking.join(last, CLOSE_NANOS);
+        var _ = Blocking.join(last, CLOSE_NANOS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

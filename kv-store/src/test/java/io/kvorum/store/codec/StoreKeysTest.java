@@ -36,6 +36,10 @@ class StoreKeysTest {
 
   @Test
   void bytesOfVersion2NeverChange() {
+    assertBytesOfVersion2();
+  }
+
+  private static void assertBytesOfVersion2() {
     byte[] key = {0x61, 0, (byte) 0xFF};
     assertThat(hex(StoreKeys.newest(key))).isEqualTo("6e6100ff");
     assertThat(hex(StoreKeys.history(key, 5))).isEqualTo("686100ffff0000fffffffffffffffa");
@@ -126,7 +130,7 @@ class StoreKeysTest {
     StoreKeys.format()[0] = 9;
     StoreKeys.applied()[0] = 9;
     StoreKeys.timestamps()[0] = 9;
-    bytesOfVersion2NeverChange();
+    assertBytesOfVersion2();
   }
 
   /** Too short, another space, no terminator, a 00 that is not escaped or ends the key. */

@@ -69,26 +69,24 @@ class ConcurrentStoreTest {
       for (int writer = 0; writer < 2; writer++) {
         Random random = new Random(SEED + writer);
         running.add(
-            threads.submit(
-                () -> {
-                  try {
-                    for (int i = 0; i < COMMITS_PER_WRITER; i++) {
-                      workload.commit(random);
-                    }
-                  } finally {
-                    writing.countDown();
-                  }
-                }));
+            threads.submit(() -> {
+              try {
+                for (int i = 0; i < COMMITS_PER_WRITER; i++) {
+                  workload.commit(random);
+                }
+              } finally {
+                writing.countDown();
+              }
+            }));
       }
       for (Consumer<Random> reader : readers(workload)) {
         Random random = new Random(SEED + 10 + running.size());
         running.add(
-            threads.submit(
-                () -> {
-                  do {
-                    reader.accept(random);
-                  } while (writing.getCount() > 0);
-                }));
+            threads.submit(() -> {
+              do {
+                reader.accept(random);
+              } while (writing.getCount() > 0);
+            }));
       }
       await(running);
       workload.readRepeatedly(new Random(SEED));
@@ -178,7 +176,7 @@ class ConcurrentStoreTest {
   }
 
   private static boolean seenReverse() {
-    return Thread.currentThread().getId() % 2 == 0;
+    return Thread.currentThread().threadId() % 2 == 0;
   }
 
   private static void await(List<Future<?>> running) throws Exception {

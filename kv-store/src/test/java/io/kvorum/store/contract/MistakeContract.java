@@ -162,7 +162,7 @@ public interface MistakeContract extends StoreSuite {
                   () -> catchThrowable(() -> batch.commit(new LogPosition(1, 1))))
               .join();
       assertThat(store().appliedPosition().equals(LogPosition.NONE)).isEqualTo(refusal != null);
-      Throwable unused = CompletableFuture.supplyAsync(() -> catchThrowable(batch::close)).join();
+      Throwable _ = CompletableFuture.supplyAsync(() -> catchThrowable(batch::close)).join();
     }
     goesOn();
   }

@@ -117,19 +117,18 @@ public interface PlainWriteContract extends StoreSuite {
               return 1;
             });
     byte[] empty = state(store());
-    waysToKnow.forEach(
-        (way, known) -> {
-          for (Runnable write :
-              List.<Runnable>of(() -> store().put(key, b("new")), () -> store().delete(key))) {
-            store().restore(new ByteArrayInputStream(empty));
-            store().put(key, b("old"));
-            long start = known.getAsLong();
-            write.run();
-            assertThat(store().getAt(key, start)).as(way).isEqualTo(b("old"));
-            assertThatThrownBy(() -> store().applyMutations(put, List.of(), start, start + 1), way)
-                .isInstanceOf(WriteConflictException.class);
-          }
-        });
+    waysToKnow.forEach((way, known) -> {
+      for (Runnable write :
+          List.<Runnable>of(() -> store().put(key, b("new")), () -> store().delete(key))) {
+        store().restore(new ByteArrayInputStream(empty));
+        store().put(key, b("old"));
+        long start = known.getAsLong();
+        write.run();
+        assertThat(store().getAt(key, start)).as(way).isEqualTo(b("old"));
+        assertThatThrownBy(() -> store().applyMutations(put, List.of(), start, start + 1), way)
+            .isInstanceOf(WriteConflictException.class);
+      }
+    });
   }
 
   @Test

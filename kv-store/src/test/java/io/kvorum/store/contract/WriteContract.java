@@ -99,13 +99,9 @@ public interface WriteContract extends StoreSuite {
       assertThat(batch.getAt(b("a"), LATEST)).isEqualTo(b("1"));
       assertThat(batch.lastCommitTs()).isEqualTo(3);
       assertThat(store().getAt(b("a"), LATEST)).isNull();
-      assertThatThrownBy(
-              () ->
-                  batch.applyMutationsRaft(
-                      List.of(Mutation.put(b("b"), b("1")), Mutation.delete(b("a"))),
-                      List.of(),
-                      2,
-                      4))
+      assertThatThrownBy(() ->
+              batch.applyMutationsRaft(
+                  List.of(Mutation.put(b("b"), b("1")), Mutation.delete(b("a"))), List.of(), 2, 4))
           .isInstanceOf(WriteConflictException.class);
       assertThat(batch.latestCommitTs(b("b"))).isEmpty();
       assertThatThrownBy(() -> store().putAt(b("x"), b("x"), 9, 0))

@@ -135,22 +135,20 @@ final class ModelSubject implements Subject {
     }
     if (step instanceof Check check) {
       Changes changes = check.changes();
-      return Action.answer(
-          () -> {
-            checkArguments(changes);
-            checkReadable(changes.startTs());
-            return Action.text(firstConflict(changes, changes.commitTs()));
-          });
+      return Action.answer(() -> {
+        checkArguments(changes);
+        checkReadable(changes.startTs());
+        return Action.text(firstConflict(changes, changes.commitTs()));
+      });
     }
     if (step instanceof Changed changed) {
       return Action.answer(() -> Arrays.toString(firstChanged(changed)));
     }
     if (step instanceof PutLarge put) {
-      return Action.outcome(
-          () -> {
-            checkWrite(put.key(), put.commitTs());
-            set(put.key(), put.commitTs(), new Cell(new byte[0], put.expireAt(), put.large()));
-          });
+      return Action.outcome(() -> {
+        checkWrite(put.key(), put.commitTs());
+        set(put.key(), put.commitTs(), new Cell(new byte[0], put.expireAt(), put.large()));
+      });
     }
     if (step instanceof Advance advance) {
       last = Math.max(last, advance.ts());

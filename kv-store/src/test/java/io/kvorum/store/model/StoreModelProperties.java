@@ -88,7 +88,7 @@ class StoreModelProperties {
 
           @Override
           public void writeTombstones(CheckpointableStore store) {
-            boolean unused = StepwiseStores.step((RocksMvccStore) store);
+            var _ = StepwiseStores.step((RocksMvccStore) store);
           }
 
           @Override

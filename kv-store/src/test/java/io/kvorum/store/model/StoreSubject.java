@@ -123,10 +123,9 @@ final class StoreSubject implements Subject {
 
   private static String step(RaftBatch batch, Step step) {
     if (step instanceof Changes changes) {
-      return Action.outcome(
-          () ->
-              batch.applyMutationsRaft(
-                  changes.mutations(), changes.reads(), changes.startTs(), changes.commitTs()));
+      return Action.outcome(() ->
+          batch.applyMutationsRaft(
+              changes.mutations(), changes.reads(), changes.startTs(), changes.commitTs()));
     }
     if (step instanceof Prefix delete) {
       return Action.outcome(
@@ -139,21 +138,16 @@ final class StoreSubject implements Subject {
     }
     if (step instanceof Check check) {
       Changes changes = check.changes();
-      return Action.answer(
-          () ->
-              Action.text(
-                  batch.firstConflict(
-                      changes.mutations(),
-                      changes.reads(),
-                      changes.startTs(),
-                      changes.commitTs())));
+      return Action.answer(() ->
+          Action.text(
+              batch.firstConflict(
+                  changes.mutations(), changes.reads(), changes.startTs(), changes.commitTs())));
     }
     if (step instanceof Changed changed) {
-      return Action.answer(
-          () ->
-              Arrays.toString(
-                  batch.firstKeyChanged(
-                      changed.range(), changed.ts(), changed.until(), changed.maxKeys())));
+      return Action.answer(() ->
+          Arrays.toString(
+              batch.firstKeyChanged(
+                  changed.range(), changed.ts(), changed.until(), changed.maxKeys())));
     }
     return recordStep(batch, step);
   }
@@ -171,14 +165,13 @@ final class StoreSubject implements Subject {
     }
     if (step instanceof RecordWrite record) {
       byte[] value = record.value();
-      return Action.outcome(
-          () -> {
-            if (value == null) {
-              batch.deleteRecord(record.key());
-            } else {
-              batch.putRecord(record.key(), value);
-            }
-          });
+      return Action.outcome(() -> {
+        if (value == null) {
+          batch.deleteRecord(record.key());
+        } else {
+          batch.putRecord(record.key(), value);
+        }
+      });
     }
     if (step instanceof RecordsDelete delete) {
       return Action.outcome(() -> batch.deleteRecords(delete.range()));

@@ -100,10 +100,10 @@ final class CacheLimitsTest {
       }
       int tombstoneSteps = random.nextInt(8);
       for (int i = 0; i < tombstoneSteps && store instanceof RocksMvccStore rocks; i++) {
-        boolean unused = StepwiseStores.step(rocks);
+        var _ = StepwiseStores.step(rocks);
       }
       if (step == 150) {
-        LogPosition unused = store.checkpoint(copy);
+        var _ = store.checkpoint(copy);
       } else if (step == 160) {
         store.installCheckpoint(copy);
       } else if (step % 40 == 0) {

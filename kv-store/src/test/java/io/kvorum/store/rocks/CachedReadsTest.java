@@ -97,11 +97,9 @@ class CachedReadsTest {
     store
         .live()
         .users()
-        .exclusively(
-            () ->
-                assertThatThrownBy(
-                        CompletableFuture.supplyAsync(() -> cached.getAt(bytes(1), 2))::join)
-                    .hasCauseInstanceOf(Miss.class));
+        .exclusively(() ->
+            assertThatThrownBy(CompletableFuture.supplyAsync(() -> cached.getAt(bytes(1), 2))::join)
+                .hasCauseInstanceOf(Miss.class));
   }
 
   /* The older file is cached, and the newer one is not: RocksDB must not answer from the older. */
@@ -219,13 +217,12 @@ class CachedReadsTest {
   }
 
   private void raiseWatermark(int ts, int watermark) {
-    commit(
-        batch -> {
-          batch.deleteRecords(KeyRange.all());
-          IntStream.range(0, KEYS).forEach(key -> batch.putRecord(bytes(key), bytes(ts)));
-          batch.advanceTo(ts);
-          batch.setMinRetainedTs(watermark);
-        });
+    commit(batch -> {
+      batch.deleteRecords(KeyRange.all());
+      IntStream.range(0, KEYS).forEach(key -> batch.putRecord(bytes(key), bytes(ts)));
+      batch.advanceTo(ts);
+      batch.setMinRetainedTs(watermark);
+    });
   }
 
   /* Each write gives all keys its number. So no read may find a lower one than the read before. */
@@ -266,11 +263,10 @@ class CachedReadsTest {
     }
     assertThat(record(1)).isEqualTo(bytes(10));
 
-    commit(
-        batch -> {
-          batch.deleteRecords(KeyRange.all());
-          batch.putRecord(bytes(2), bytes(20));
-        });
+    commit(batch -> {
+      batch.deleteRecords(KeyRange.all());
+      batch.putRecord(bytes(2), bytes(20));
+    });
     assertThat(record(1)).isNull();
     assertThat(record(2)).isEqualTo(bytes(20));
 

@@ -160,7 +160,7 @@ final class ColdKeysTest {
   @Test
   void missesAreCountedAcrossAnInstallAndHitsAreNot() {
     setMode(Mode.OFF);
-    LogPosition unused = store.checkpoint(dir.resolve("copy"));
+    var _ = store.checkpoint(dir.resolve("copy"));
     KEYS.forEach(key -> store.getAt(key, LATEST));
     for (int i = 0; i < 3; i++) { // the count is an estimate, and may need several passes
       store.installCheckpoint(dir.resolve("copy"));
@@ -176,18 +176,17 @@ final class ColdKeysTest {
   /* The use of a closed database would end the JVM. */
   @Test
   void prefetchesGiveWayToInstallsAndToTheClose() {
-    LogPosition unused = store.checkpoint(dir.resolve("copy"));
+    var _ = store.checkpoint(dir.resolve("copy"));
     AtomicBoolean isOver = new AtomicBoolean();
     CompletableFuture<Void> flood =
-        CompletableFuture.runAsync(
-            () -> {
-              while (!isOver.get()) {
-                if (cache.prefetcher().heldBytes() < 100_000) {
-                  store.prefetching().begin(KEYS);
-                }
-                Thread.onSpinWait();
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (!isOver.get()) {
+            if (cache.prefetcher().heldBytes() < 100_000) {
+              store.prefetching().begin(KEYS);
+            }
+            Thread.onSpinWait();
+          }
+        });
     try {
       for (int i = 0; i < 3; i++) {
         store.installCheckpoint(dir.resolve("copy"));

@@ -113,7 +113,7 @@ class DamagedBlockTest {
   }
 
   /** A way to read, and the space whose first block it needs. */
-  private record Way(String name, char space, Consumer<RocksMvccStore> read) {
+  record Way(String name, char space, Consumer<RocksMvccStore> read) {
 
     @Override
     public String toString() {

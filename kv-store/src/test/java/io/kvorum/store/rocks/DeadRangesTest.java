@@ -152,6 +152,7 @@ class DeadRangesTest {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static int read(
       RocksMvccStore store,
       boolean reverse,

@@ -103,7 +103,7 @@ final class FlippedBitTest {
 
   @Test
   void aCompactionGivesAFileOfAnEarlierReleaseItsChecksum() throws Exception {
-    TableFile unused = written(Writer.EARLIER_RELEASE);
+    var _ = written(Writer.EARLIER_RELEASE);
     try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       store.put(key(1), key(1));
       store.rewriteFiles(true);
@@ -137,7 +137,7 @@ final class FlippedBitTest {
         RocksDB db = RocksDB.openReadOnly(options, database.toString())) {
       return db.getLiveFilesMetaData().stream()
           .map(table -> TableFile.of(database, table))
-          .max(Comparator.comparing(TableFile::size))
+          .max(Comparator.comparingLong(TableFile::size))
           .orElseThrow();
     }
   }

@@ -64,11 +64,10 @@ class FlusherTest {
     }
     CountDownLatch passed = new CountDownLatch(1);
     Thread writer =
-        new Thread(
-            () -> {
-              flusher.awaitRoom();
-              passed.countDown();
-            });
+        new Thread(() -> {
+          flusher.awaitRoom();
+          passed.countDown();
+        });
     writer.start();
     Awaitility.await().until(() -> writer.getState() == Thread.State.TIMED_WAITING);
     assertThat(passed.getCount()).isOne();
@@ -83,7 +82,7 @@ class FlusherTest {
     Awaitility.await().until(() -> begun.get() == 1);
     flusher.wrote(1, 10);
     CompletableFuture<Void> writer = CompletableFuture.runAsync(flusher::awaitRoom);
-    StoreFailedException unused = failStop.fail(new StoreFailedException("no disk", null));
+    var _ = failStop.fail(new StoreFailedException("no disk", null));
     mayEnd.release();
     assertThatThrownBy(() -> writer.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(StoreFailedException.class)

@@ -45,7 +45,7 @@ class LargeIndexTest {
     Path table =
         DurableFiles.list(dir.resolve("gen-000001")).stream()
             .filter(file -> file.toString().endsWith(".sst"))
-            .max(Comparator.comparing(file -> file.toFile().length()))
+            .max(Comparator.comparingLong(file -> file.toFile().length()))
             .orElseThrow();
     byte[] whole = Files.readAllBytes(table);
     int refused = 0;

@@ -25,12 +25,10 @@ class LiveEngineTest {
             dir, StoreOptions.defaults(), null, CacheLimits.USUAL, Durability.of(SyncMode.SYNC));
     try (LiveEngine live =
         new LiveEngine(dir, generations, generations.openCurrent(), TombstoneWriter.Pace.USUAL)) {
-      assertThatThrownBy(
-              () ->
-                  live.beginWriting(
-                      () -> {
-                        throw new OutOfMemoryError("a test");
-                      }))
+      assertThatThrownBy(() ->
+              live.beginWriting(() -> {
+                throw new OutOfMemoryError("a test");
+              }))
           .isInstanceOf(OutOfMemoryError.class);
       CompletableFuture<Boolean> other =
           CompletableFuture.supplyAsync(() -> live.writing(() -> true));

@@ -87,66 +87,61 @@ final class LongScansTest {
   @ParameterizedTest
   @CsvSource({"20, 0, false", "20, 1, true", "500, 1, false", "500, 0, true"})
   void byPages(int size, int lookahead, boolean reverse) {
-    assertEvictsNothing(
-        () -> {
-          int seen = 0;
-          for (KeyRange rest = ALL; seen < KEYS; seen += size) {
-            List<KeyValue> page =
-                reverse
-                    ? store.reverseScanAt(rest, size + lookahead, ts)
-                    : store.scanAt(rest, size + lookahead, ts);
-            assertThat(page.get(0).key()).isEqualTo(key(reverse ? KEYS - 1 - seen : seen));
-            rest = Ranges.after(rest, page.get(size - 1).key(), reverse);
-          }
-        });
+    assertEvictsNothing(() -> {
+      int seen = 0;
+      for (KeyRange rest = ALL; seen < KEYS; seen += size) {
+        List<KeyValue> page =
+            reverse
+                ? store.reverseScanAt(rest, size + lookahead, ts)
+                : store.scanAt(rest, size + lookahead, ts);
+        assertThat(page.get(0).key()).isEqualTo(key(reverse ? KEYS - 1 - seen : seen));
+        rest = Ranges.after(rest, page.get(size - 1).key(), reverse);
+      }
+    });
   }
 
   @Test
   void byPagesBetweenWhichOthersAreRead() {
-    assertEvictsNothing(
-        () -> {
-          for (int first = 0; first < KEYS; first += 500) {
-            assertThat(store.scanAt(KeyRange.from(key(first)), 501, ts)).isNotEmpty();
-            for (int i = 0; i < 40; i++) {
-              assertThat(store.scanAt(KeyRange.from(key(0)), 20, ts)).hasSize(20);
-            }
-          }
-        });
+    assertEvictsNothing(() -> {
+      for (int first = 0; first < KEYS; first += 500) {
+        assertThat(store.scanAt(KeyRange.from(key(first)), 501, ts)).isNotEmpty();
+        for (int i = 0; i < 40; i++) {
+          assertThat(store.scanAt(KeyRange.from(key(0)), 20, ts)).hasSize(20);
+        }
+      }
+    });
   }
 
   @Test
   void byStepsThatReadAndCheckTheirRange() {
-    assertEvictsNothing(
-        () -> {
-          for (int first = 0; first < KEYS; first += 500) {
-            KeyRange step = KeyRange.of(key(first), Ranges.behind(key(first + 499), false));
-            assertThat(store.scanAt(step, 500, ts)).hasSize(500);
-            try (RaftBatch batch = store.openRaftBatch()) {
-              assertThat(batch.firstKeyChanged(step, ts, ts, 500)).isNull();
-            }
-          }
-        });
+    assertEvictsNothing(() -> {
+      for (int first = 0; first < KEYS; first += 500) {
+        KeyRange step = KeyRange.of(key(first), Ranges.behind(key(first + 499), false));
+        assertThat(store.scanAt(step, 500, ts)).hasSize(500);
+        try (RaftBatch batch = store.openRaftBatch()) {
+          assertThat(batch.firstKeyChanged(step, ts, ts, 500)).isNull();
+        }
+      }
+    });
   }
 
   @Test
   void byACountInSteps() {
-    assertEvictsNothing(
-        () -> {
-          for (byte[] at = key(0); at != null; ) {
-            KeyCount rest = new KeyCount(List.of(KeyRange.from(at)), false, Long.MAX_VALUE);
-            at = store.queryAt(rest, ts, () -> false).stop();
-          }
-        });
+    assertEvictsNothing(() -> {
+      for (byte[] at = key(0); at != null; ) {
+        KeyCount rest = new KeyCount(List.of(KeyRange.from(at)), false, Long.MAX_VALUE);
+        at = store.queryAt(rest, ts, () -> false).stop();
+      }
+    });
   }
 
   @Test
   void byASnapshotStream() {
-    assertEvictsNothing(
-        () -> {
-          try (MvccSnapshot snapshot = store.snapshot()) {
-            snapshot.writeTo(OutputStream.nullOutputStream());
-          }
-        });
+    assertEvictsNothing(() -> {
+      try (MvccSnapshot snapshot = store.snapshot()) {
+        snapshot.writeTo(OutputStream.nullOutputStream());
+      }
+    });
   }
 
   /** The control. */

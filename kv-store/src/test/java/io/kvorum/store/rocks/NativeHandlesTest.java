@@ -32,10 +32,8 @@ class NativeHandlesTest {
         .hasSize(Math.toIntExact(NativeHandles.count()));
     assertThat(NativeHandles.list())
         .filteredOn(open -> open.what().equals("iterator"))
-        .allSatisfy(
-            open ->
-                assertThat(Arrays.toString(open.openedAt().getStackTrace()))
-                    .contains("opensACursor"));
+        .allSatisfy(open ->
+            assertThat(Arrays.toString(open.openedAt().getStackTrace())).contains("opensACursor"));
     cursor.close();
     cursor.close();
     snapshot.close();

@@ -66,14 +66,13 @@ final class NewestCacheTest {
     int keys = 8;
     NewestCache cache = cache(SMALL);
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              Random random = new Random(1);
-              for (int i = 0; i < 1_000_000; i++) {
-                int content = 1 + random.nextInt(Byte.MAX_VALUE);
-                cache.put(key(content % keys), filled(content));
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          Random random = new Random(1);
+          for (int i = 0; i < 1_000_000; i++) {
+            int content = 1 + random.nextInt(Byte.MAX_VALUE);
+            cache.put(key(content % keys), filled(content));
+          }
+        });
     for (int key = 0; !writer.isDone(); key = (key + 1) % keys) {
       byte[] found = cache.get(key(key));
       if (found != null) {

@@ -61,7 +61,7 @@ final class OpenFileLimitTest {
         Path table = store.files().tables().get(0);
         System.out.println("before: " + store.files().damage(table));
         // No class can be loaded from a directory without a descriptor.
-        List<Class<?>> unused = List.of(StoreFailedException.class, DiskError.class);
+        var _ = List.of(StoreFailedException.class, DiskError.class);
         List<FileInputStream> open = new ArrayList<>();
         try {
           while (true) {

@@ -91,7 +91,7 @@ class PrefixDeletesTest {
           case 5 -> store.restore(new ByteArrayInputStream(Streams.stream(store)));
           default -> {
             for (int steps = random.nextInt(6); steps > 0; steps--) {
-              boolean unused = StepwiseStores.step(store);
+              var _ = StepwiseStores.step(store);
             }
           }
         }
@@ -245,7 +245,7 @@ class PrefixDeletesTest {
         batch.commit(new LogPosition(1, 1));
       }
       while (standing(store) > 0) {
-        boolean unused = StepwiseStores.step(store);
+        var _ = StepwiseStores.step(store);
       }
 
       assertThat(counts.getFromMemtableCount() + counts.getNextOnMemtableCount())

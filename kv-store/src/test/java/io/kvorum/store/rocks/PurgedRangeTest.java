@@ -65,7 +65,7 @@ final class PurgedRangeTest {
 
   @Test
   void soDoesItAfterAnInstalledCheckpoint() {
-    LogPosition unused = store.checkpoint(dir.resolve("checkpoint"));
+    var _ = store.checkpoint(dir.resolve("checkpoint"));
     store.installCheckpoint(dir.resolve("checkpoint"));
     assertThat(reads.steps(() -> page(false))).isGreaterThan(PURGED);
     assertThat(reads.steps(() -> page(false))).isLessThan(DeadRanges.MIN_KEYS);

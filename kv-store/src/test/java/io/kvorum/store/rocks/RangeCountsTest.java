@@ -342,14 +342,13 @@ final class RangeCountsTest {
   @Test
   void countsBesideAWriterAreThoseOfTheirTimestamps() {
     CompletableFuture<?> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              Random random = new Random(1);
-              for (int i = 0; i < 5_000 * Integer.getInteger("kvorum.effort", 1); i++) {
-                int number = random.nextInt(KEYS);
-                write(random.nextBoolean() ? put(number) : Mutation.delete(key(number)));
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          Random random = new Random(1);
+          for (int i = 0; i < 5_000 * Integer.getInteger("kvorum.effort", 1); i++) {
+            int number = random.nextInt(KEYS);
+            write(random.nextBoolean() ? put(number) : Mutation.delete(key(number)));
+          }
+        });
     try {
       for (Random random = new Random(2); !writer.isDone(); ) {
         long ts = Math.max(1, store.lastCommitTs() - random.nextInt(3));
@@ -598,15 +597,14 @@ final class RangeCountsTest {
   void checksBesideCountsHaveTheVerdictsOfAWalk() {
     AtomicBoolean isDone = new AtomicBoolean();
     CompletableFuture<?> counter =
-        CompletableFuture.runAsync(
-            () -> {
-              for (Random random = new Random(2); !isDone.get(); ) {
-                if (random.nextInt(3) == 0) {
-                  store.live().get().counts().release();
-                }
-                count(range(random), Math.max(1, store.lastCommitTs() - random.nextInt(3)));
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (Random random = new Random(2); !isDone.get(); ) {
+            if (random.nextInt(3) == 0) {
+              store.live().get().counts().release();
+            }
+            count(range(random), Math.max(1, store.lastCommitTs() - random.nextInt(3)));
+          }
+        });
     Random random = new Random(1);
     try (InMemoryMvccStore twin = InMemoryMvccStore.create(StoreOptions.defaults())) {
       twin.restore(new ByteArrayInputStream(Streams.stream(store)));

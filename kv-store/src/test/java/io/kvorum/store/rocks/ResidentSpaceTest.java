@@ -86,7 +86,7 @@ final class ResidentSpaceTest {
   void anInstallARestoreAndARestartBringTheirOwnRecords() throws IOException {
     try (RocksMvccStore store = open()) {
       replace(store, 0, 1);
-      LogPosition unused = store.checkpoint(dir.resolve("copy"));
+      var _ = store.checkpoint(dir.resolve("copy"));
       replace(store, 1, 2);
       byte[] stream = Streams.stream(store);
       assertHolds(store, 2);

@@ -116,10 +116,9 @@ final class RocksMistakeTest {
   @Test
   void aListenerThatThrowsDoesNotHideTheFailure() {
     FailStop failStop = new FailStop(dir);
-    failStop.onFailure(
-        failure -> {
-          throw new ArithmeticException("of the listener");
-        });
+    failStop.onFailure(failure -> {
+      throw new ArithmeticException("of the listener");
+    });
     assertThat(failStop.damaged("a record"))
         .isInstanceOf(StoreCorruptException.class)
         .hasStackTraceContaining("of the listener");

@@ -72,7 +72,7 @@ class RocksMvccStoreTest {
       store.compact(
           3,
           () -> {
-            int unused = steps.incrementAndGet();
+            var _ = steps.incrementAndGet();
             return false;
           });
       assertThat(steps).hasValueGreaterThanOrEqualTo(keys / 1_000);
@@ -220,18 +220,16 @@ class RocksMvccStoreTest {
         RocksMvccStore target = RocksMvccStore.open(dir.resolve("target"), options)) {
       AtomicBoolean stop = new AtomicBoolean();
       Thread writer =
-          new Thread(
-              () -> {
-                for (int i = 1; !stop.get(); i++) {
-                  source.applyMutationsRaft(
-                      new LogPosition(1, i),
-                      List.of(
-                          Mutation.put(key(String.format(Locale.ROOT, "%09d", i)), new byte[50])),
-                      List.of(),
-                      i,
-                      i);
-                }
-              });
+          new Thread(() -> {
+            for (int i = 1; !stop.get(); i++) {
+              source.applyMutationsRaft(
+                  new LogPosition(1, i),
+                  List.of(Mutation.put(key(String.format(Locale.ROOT, "%09d", i)), new byte[50])),
+                  List.of(),
+                  i,
+                  i);
+            }
+          });
       writer.start();
       try {
         for (int round = 0; round < 8; round++) {
@@ -365,15 +363,14 @@ class RocksMvccStoreTest {
       AtomicBoolean stop = new AtomicBoolean();
       List<byte[]> uncovered = new ArrayList<>();
       Thread reader =
-          new Thread(
-              () -> {
-                while (!stop.get()) {
-                  byte[] found = store.getAt(key("k"), versions + 5);
-                  if (found != null) {
-                    uncovered.add(found);
-                  }
-                }
-              });
+          new Thread(() -> {
+            while (!stop.get()) {
+              byte[] found = store.getAt(key("k"), versions + 5);
+              if (found != null) {
+                uncovered.add(found);
+              }
+            }
+          });
       reader.start();
       store.compact(versions + 5, Cancellation.NEVER);
       stop.set(true);

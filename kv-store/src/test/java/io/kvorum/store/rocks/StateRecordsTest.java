@@ -32,12 +32,11 @@ final class StateRecordsTest {
     try (RocksMvccStore store = RocksMvccStore.open(dir, options)) {
       write(store, 1);
       CompletableFuture<Void> writer =
-          CompletableFuture.runAsync(
-              () -> {
-                for (long number = 2; number <= WRITES; number++) {
-                  write(store, number);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (long number = 2; number <= WRITES; number++) {
+              write(store, number);
+            }
+          });
       try {
         do {
           long seen = number(store.scanRecords(LOG, 1).get(0).value());

@@ -77,7 +77,7 @@ final class StoreFilesTest {
     try (RocksMvccStore store = filled()) {
       Path table =
           Collections.max(
-              store.files().tables(), Comparator.comparing(file -> file.toFile().length()));
+              store.files().tables(), Comparator.comparingLong(file -> file.toFile().length()));
       assertThat(store.files().damage(table)).isEmpty();
       assertThat(store.files().damage(table.resolveSibling("999.sst"))).as("not in use").isEmpty();
 

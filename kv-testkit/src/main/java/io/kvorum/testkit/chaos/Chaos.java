@@ -273,7 +273,7 @@ public final class Chaos {
 
   private void make(FaultMaker maker, Step step) throws IOException, InterruptedException {
     String victim = maker.victim(step);
-    int unused = faults.merge(step.fault().toString(), 1, Integer::sum);
+    int _ = faults.merge(step.fault().toString(), 1, Integer::sum);
     String words =
         victim + " " + step.fault() + (step.killsLeader() ? ", and the leader killed" : "");
     pauses.begins(words);

@@ -121,16 +121,15 @@ final class ChaosReplica {
     byte[] to = words[2].getBytes(UTF_8);
     long amount = Long.parseLong(words[3]);
     return timed(store, words)
-        .transact(
-            tx -> {
-              long balance = balance(tx, from);
-              if (balance < amount) {
-                return "refused";
-              }
-              tx.put(from, text(balance - amount));
-              tx.put(to, text(balance(tx, to) + amount));
-              return "paid";
-            });
+        .transact(tx -> {
+          long balance = balance(tx, from);
+          if (balance < amount) {
+            return "refused";
+          }
+          tx.put(from, text(balance - amount));
+          tx.put(to, text(balance(tx, to) + amount));
+          return "paid";
+        });
   }
 
   private static long balance(Transaction tx, byte[] account) {
@@ -150,7 +149,7 @@ final class ChaosReplica {
 
   private static String putLarge(ReplicatedKv store, String arguments) {
     String[] words = arguments.split(" ", 4);
-    var unused = timed(store, words).putStream(words[1].getBytes(UTF_8), value(words).stream());
+    var _ = timed(store, words).putStream(words[1].getBytes(UTF_8), value(words).stream());
     return "";
   }
 
@@ -188,10 +187,9 @@ final class ChaosReplica {
 
   /** A question whose arguments are single words, and which has no result. */
   static Question order(BiConsumer<KvNode, String[]> action) {
-    return question(
-        (node, words) -> {
-          action.accept(node, words);
-          return "";
-        });
+    return question((node, words) -> {
+      action.accept(node, words);
+      return "";
+    });
   }
 }

@@ -45,13 +45,12 @@ final class Clients implements AutoCloseable {
    */
   void begin(Client client, long restMillis) {
     working.add(
-        threads.submit(
-            () -> {
-              while (!ended) {
-                TimeUnit.MILLISECONDS.sleep(Math.max(restMillis, callAndTell(client)));
-              }
-              return null;
-            }));
+        threads.submit(() -> {
+          while (!ended) {
+            TimeUnit.MILLISECONDS.sleep(Math.max(restMillis, callAndTell(client)));
+          }
+          return null;
+        }));
   }
 
   private long callAndTell(Client client) {
@@ -86,7 +85,7 @@ final class Clients implements AutoCloseable {
 
   private static void await(Future<?> work) throws InterruptedException {
     try {
-      Object unused = Blocking.get(work, END_SECONDS, TimeUnit.SECONDS);
+      var _ = Blocking.get(work, END_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof Error error) {
         throw error;

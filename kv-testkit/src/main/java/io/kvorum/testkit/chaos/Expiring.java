@@ -56,8 +56,7 @@ final class Expiring implements Client {
     }
     byte[] key = (prefix + count++).getBytes(UTF_8);
     long end = System.currentTimeMillis() + MIN_MILLIS + random.nextInt(MORE_MILLIS);
-    var unused =
-        replicas.kv().write(List.of(Mutation.put(key, key, end << Timestamps.LOGICAL_BITS)));
+    var _ = replicas.kv().write(List.of(Mutation.put(key, key, end << Timestamps.LOGICAL_BITS)));
     written.add(new Value(key, end));
     return true;
   }

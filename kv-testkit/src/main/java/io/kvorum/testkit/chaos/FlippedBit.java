@@ -30,7 +30,7 @@ final class FlippedBit {
       byte[] bytes = Files.readAllBytes(file);
       int at = random.nextInt(1 + bytes.length / 2);
       bytes[at] ^= (byte) (1 << random.nextInt(Byte.SIZE));
-      int unused = channel.write(ByteBuffer.wrap(bytes, at, 1), at);
+      var _ = channel.write(ByteBuffer.wrap(bytes, at, 1), at);
       return new FlippedBit(file, bytes);
     }
   }

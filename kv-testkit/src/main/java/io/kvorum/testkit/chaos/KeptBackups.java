@@ -40,7 +40,7 @@ final class KeptBackups implements Client {
 
   @Override
   public boolean call() {
-    String unused = new Replicas(cluster, this::keeper, Nodes.BRIEF).ask("KEEP", "");
+    String _ = new Replicas(cluster, this::keeper, Nodes.BRIEF).ask("KEEP", "");
     return false;
   }
 
@@ -64,7 +64,7 @@ final class KeptBackups implements Client {
 
   /** Deletes the files that are needed only to restore older timestamps. */
   void prune() {
-    List<Path> unused = BackupFolder.prune(folder(), 1, KEPT);
+    var _ = BackupFolder.prune(folder(), 1, KEPT);
     Instant oldest = Instant.now().minus(KEPT);
     marks.removeIf(mark -> Instant.ofEpochMilli(mark >>> Timestamps.LOGICAL_BITS).isBefore(oldest));
   }

@@ -53,7 +53,7 @@ final class LockHolder {
       lastWrite = healthySince;
     }
     try {
-      var unused = kv.guardedBy(held.lock()).put(KEY, new byte[0]);
+      var _ = kv.guardedBy(held.lock()).put(KEY, new byte[0]);
       noteAnswer();
     } catch (LockLostException e) {
       noteAnswer();

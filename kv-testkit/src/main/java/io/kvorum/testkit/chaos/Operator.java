@@ -162,7 +162,7 @@ final class Operator {
     backups.catchUp();
     loseAllBut(List.of());
     generation++;
-    var unused = offline(id).restore(backups.folder());
+    var _ = offline(id).restore(backups.folder());
     startAlone(id);
   }
 

@@ -115,16 +115,14 @@ final class OperatorWords {
     all.put("UNDRAIN", order((node, words) -> node.cluster().undrain(words[1])));
     all.put(
         "REPAIR-DELAY",
-        order(
-            (node, words) ->
-                node.cluster().setRepairDelay(Duration.ofMillis(Long.parseLong(words[1])))));
+        order((node, words) ->
+            node.cluster().setRepairDelay(Duration.ofMillis(Long.parseLong(words[1])))));
     all.put("PLACED", order(OperatorWords::awaitPlaced));
     all.put("JOIN-GROUPS", order((node, words) -> ROUTES.groups().forEach(node.groups()::join)));
     all.put(
         "LEAVE-GROUPS",
-        order(
-            (node, words) ->
-                groups(node).forEach(group -> group.removeMember(words[1], timeout(words)))));
+        order((node, words) ->
+            groups(node).forEach(group -> group.removeMember(words[1], timeout(words)))));
     all.put("MOVE-KEYS", order(OperatorWords::moveKeys));
     all.put("KEEP", order((node, words) -> keep(node)));
     all.put("END-KEEPING", order((node, words) -> endKeeping()));
@@ -161,12 +159,11 @@ final class OperatorWords {
             .collect(Collectors.toSet())
             .equals(running)
         && status.groups().stream()
-            .allMatch(
-                group ->
-                    group.voters().size() == Chaos.REPLICAS
-                        && running.containsAll(group.voters())
-                        && group.lacking() == 0
-                        && group.incoming().isEmpty());
+            .allMatch(group ->
+                group.voters().size() == Chaos.REPLICAS
+                    && running.containsAll(group.voters())
+                    && group.lacking() == 0
+                    && group.incoming().isEmpty());
   }
 
   private static void checkReady(KvNode node) {

@@ -71,13 +71,12 @@ final class Past {
     round.events().stream()
         .filter(event -> event.commitTs() <= timestamp)
         .flatMap(event -> event.effects().stream())
-        .forEachOrdered(
-            effect -> {
-              state.keySet().removeIf(effect::touches);
-              if (effect instanceof Effect.Put put) {
-                state.put(put.key(), put.value());
-              }
-            });
+        .forEachOrdered(effect -> {
+          state.keySet().removeIf(effect::touches);
+          if (effect instanceof Effect.Put put) {
+            state.put(put.key(), put.value());
+          }
+        });
     return state;
   }
 }

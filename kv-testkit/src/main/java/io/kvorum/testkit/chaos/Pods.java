@@ -74,11 +74,10 @@ final class Pods {
   void delete(List<String> ids, Duration grace) {
     List<CompletableFuture<Boolean>> ends =
         ids.stream()
-            .map(
-                id ->
-                    CompletableFuture.supplyAsync(
-                        () -> cluster.process(id).terminate(grace),
-                        task -> new Thread(task, "terminates " + id).start()))
+            .map(id ->
+                CompletableFuture.supplyAsync(
+                    () -> cluster.process(id).terminate(grace),
+                    task -> new Thread(task, "terminates " + id).start()))
             .toList();
     if (ends.stream().map(Blocking::join).toList().contains(false) && grace.equals(GRACE)) {
       throw new AssertionError(

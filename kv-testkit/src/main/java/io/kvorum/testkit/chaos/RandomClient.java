@@ -68,10 +68,10 @@ final class RandomClient implements Client {
     } else if (kind < 13) {
       return kv.transact(transaction()).commit() != null;
     } else if (kind < 20) {
-      var unused = kv.get(key(), read());
+      var _ = kv.get(key(), read());
       return false;
     } else {
-      var unused = kv.scan(range(prefix), 1 + random.nextInt(KEYS), read());
+      var _ = kv.scan(range(prefix), 1 + random.nextInt(KEYS), read());
       return false;
     }
     return true;

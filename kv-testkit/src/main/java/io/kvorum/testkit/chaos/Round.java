@@ -110,12 +110,10 @@ final class Round implements AutoCloseable {
   /** Adds a client that only reads by lease, so that no write keeps it from a cut-off replica. */
   void addLeaseReader() {
     RecordingKv kv = new RecordingKv(recorder, "lease", replicas()::kv);
-    clients.begin(
-        () -> {
-          var unused =
-              kv.scan(RandomClient.range(history()), RandomClient.KEYS, ReadOptions.lease());
-          return false;
-        });
+    clients.begin(() -> {
+      var _ = kv.scan(RandomClient.range(history()), RandomClient.KEYS, ReadOptions.lease());
+      return false;
+    });
   }
 
   /** Lets a further client work until the round ends. */
@@ -137,7 +135,7 @@ final class Round implements AutoCloseable {
     clients.end();
     for (String id : cluster.ids()) {
       // A final read, so that the loss of an acknowledged write shows in the history.
-      var unused = recording("end-" + id, id).scan(RandomClient.range(history()), 100);
+      var _ = recording("end-" + id, id).scan(RandomClient.range(history()), 100);
       Transfers.check(cluster.kv(id, CALM));
       mirrors.check(new Replicas(cluster, () -> id, CALM));
     }
@@ -147,7 +145,7 @@ final class Round implements AutoCloseable {
             .put((history() + "last").getBytes(UTF_8), new byte[0])
             .timestamp();
     watches.forEach(watch -> watch.finish(last));
-    var unused = cluster.awaitSameHash();
+    var _ = cluster.awaitSameHash();
     History history = recorder.history();
     BasicKv kv = cluster.kv(cluster.awaitLeader(), CALM);
     var unusedToo = kv.deletePrefix(prefix.getBytes(UTF_8));

@@ -69,7 +69,7 @@ final class ServiceWords {
       }
       KvMap<String, String> counter = kv.map(key, Codec.utf8(), Codec.utf8());
       long count = Long.parseLong(counter.getOrDefault("count", "0")) + 1;
-      var unused = counter.guardedBy(lock).put("count", Long.toString(count));
+      var _ = counter.guardedBy(lock).put("count", Long.toString(count));
       return lock.token() + " " + count;
     }
   }
@@ -103,7 +103,7 @@ final class ServiceWords {
 
   private static void probe(ReplicatedKv kv, String name) {
     byte[] key = name.getBytes(UTF_8);
-    var unused = kv.put(key, key);
+    var _ = kv.put(key, key);
     if (kv.get(key) == null) {
       throw new IllegalStateException(name + " was written, but cannot be found");
     }

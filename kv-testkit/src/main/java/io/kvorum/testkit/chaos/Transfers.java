@@ -35,7 +35,7 @@ final class Transfers implements Client {
   /** Opens the accounts; once, before the first transfer. */
   static void open(BasicKv kv) {
     byte[] balance = Integer.toString(BALANCE).getBytes(UTF_8);
-    var unused =
+    var _ =
         kv.write(
             accounts().stream()
                 .map(account -> Mutation.put(account.getBytes(UTF_8), balance))

@@ -53,12 +53,12 @@ final class Uploads implements Client {
     if (kept.size() > KEPT) {
       // Forget the upload first: if the delete fails, it is not known whether the value is gone.
       byte[] oldest = kept.remove().key().getBytes(UTF_8);
-      var unused = replicas.kv().write(List.of(Mutation.delete(oldest)));
+      var _ = replicas.kv().write(List.of(Mutation.delete(oldest)));
       return true;
     }
     Upload upload = new Upload(prefix + count++, 1 + random.nextInt(MAX_BYTES));
     try {
-      String unused = replicas.ask("PUT-LARGE", upload.words());
+      var _ = replicas.ask("PUT-LARGE", upload.words());
     } catch (UnavailableException | OutcomeUnknownException e) {
       check(replicas, upload, true);
       throw e;

@@ -129,13 +129,11 @@ final class EventQueue implements Flow.Subscriber<CommitEvent>, AutoCloseable {
   }
 
   private static String text(Change change) {
-    if (change instanceof Change.Put put) {
-      return " " + Expect.text(put.key()) + "=" + Expect.text(put.value());
-    } else if (change instanceof Change.PutLarge put) {
-      return " " + Expect.text(put.key()) + "=large of " + put.length();
-    } else if (change instanceof Change.Delete delete) {
-      return " -" + Expect.text(delete.key());
-    }
-    return " -" + Expect.text(((Change.DeletePrefix) change).prefix()) + "*";
+    return switch (change) {
+      case Change.Put put -> " " + Expect.text(put.key()) + "=" + Expect.text(put.value());
+      case Change.PutLarge put -> " " + Expect.text(put.key()) + "=large of " + put.length();
+      case Change.Delete delete -> " -" + Expect.text(delete.key());
+      case Change.DeletePrefix deletePrefix -> " -" + Expect.text(deletePrefix.prefix()) + "*";
+    };
   }
 }

@@ -53,12 +53,11 @@ final class ExpiryPromises {
                 Mutation.put(bytes(prefix + "longer"), value, LONG))));
     List<Commit> commits = new ArrayList<>();
     String own =
-        kv.transact(
-            tx -> {
-              tx.put(bytes(prefix + "tx"), value, SHORT);
-              tx.onCommit(commits::add);
-              return String.valueOf(Expect.text(tx.get(bytes(prefix + "tx"))));
-            });
+        kv.transact(tx -> {
+          tx.put(bytes(prefix + "tx"), value, SHORT);
+          tx.onCommit(commits::add);
+          return String.valueOf(Expect.text(tx.get(bytes(prefix + "tx"))));
+        });
     equal("v", own, "seen by its transaction");
     check(replicas, prefix + "tx", commits.get(0));
     check(replicas, prefix + "part", kv.putStream(bytes(prefix + "part"), stream(1), SHORT));

@@ -75,7 +75,7 @@ final class LargePromises {
     ReplicatedKv kv = replicas.get(0);
     for (int length : lengths) {
       GeneratedValue value = new GeneratedValue(length, length);
-      Commit unused = kv.putStream(bytes(prefix + length), value.stream());
+      var _ = kv.putStream(bytes(prefix + length), value.stream());
     }
     for (int length : lengths) {
       for (ReplicatedKv reader : replicas) {
@@ -84,7 +84,7 @@ final class LargePromises {
     }
     byte[] small = kv.get(bytes(prefix + 256 * KIB));
     that(small != null && small.length == 256 * KIB, "a short stream is a value as others are");
-    Commit unused = kv.put(bytes(prefix + "put"), bytes("from an array"));
+    var _ = kv.put(bytes(prefix + "put"), bytes("from an array"));
     try (LargeValue found = opened(kv.openStream(bytes(prefix + "put")))) {
       equal(13L, found.length(), "the length of a value that is no large one");
       equal("from an array", Expect.text(found.readAllBytes()), "a value that is no large one");
@@ -136,7 +136,7 @@ final class LargePromises {
     GeneratedValue value = new GeneratedValue(7, MIB + 5);
     GeneratedValue longer = new GeneratedValue(8, 2 * MIB + 5);
     for (String key : List.of("a", "b", "c")) {
-      Commit unused = kv.putStream(bytes(prefix + key), value.stream());
+      var _ = kv.putStream(bytes(prefix + key), value.stream());
     }
     Commit unused = kv.putStream(bytes(prefix + "a"), longer.stream());
     unused = kv.put(bytes(prefix + "b"), bytes("small"));
@@ -167,7 +167,7 @@ final class LargePromises {
 
   private static void failing(List<ReplicatedKv> replicas, String prefix) {
     GeneratedValue before = new GeneratedValue(5, MIB + 9);
-    Commit unused = replicas.get(0).putStream(bytes(prefix + "k"), before.stream());
+    var _ = replicas.get(0).putStream(bytes(prefix + "k"), before.stream());
     for (ReplicatedKv kv : replicas) {
       for (long failsAt : new long[] {0, MIB, 2 * MIB + 100}) {
         for (String key : List.of("k", "fresh")) {
@@ -228,20 +228,19 @@ final class LargePromises {
     ReplicatedKv kv = replicas.get(0);
     int[] runs = {0};
     String seen =
-        kv.transact(
-            transaction -> {
-              String found = Expect.text(transaction.get(bytes(prefix + "copy")));
-              List<KeyValue> large = transaction.scan(KeyRange.prefix(bytes(prefix + "k")), 1);
-              if (runs[0]++ == 0) {
-                GeneratedValue value = new GeneratedValue(1, 2 * MIB);
-                Commit unused = // another thread writes: a body may write only by its transaction
-                    Blocking.join(
-                        CompletableFuture.supplyAsync(
-                            () -> kv.putStream(bytes(prefix + "k"), value.stream())));
-              }
-              transaction.put(bytes(prefix + "copy"), bytes("of " + large.size()));
-              return found + large.size();
-            });
+        kv.transact(transaction -> {
+          String found = Expect.text(transaction.get(bytes(prefix + "copy")));
+          List<KeyValue> large = transaction.scan(KeyRange.prefix(bytes(prefix + "k")), 1);
+          if (runs[0]++ == 0) {
+            GeneratedValue value = new GeneratedValue(1, 2 * MIB);
+            Commit _ = // another thread writes: a body may write only by its transaction
+                Blocking.join(
+                    CompletableFuture.supplyAsync(
+                        () -> kv.putStream(bytes(prefix + "k"), value.stream())));
+          }
+          transaction.put(bytes(prefix + "copy"), bytes("of " + large.size()));
+          return found + large.size();
+        });
     equal("null1", seen, "what the run that was committed saw");
     equal(2, runs[0], "runs");
     value("of 1", kv, prefix + "copy");

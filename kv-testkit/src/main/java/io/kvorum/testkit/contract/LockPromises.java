@@ -98,14 +98,13 @@ final class LockPromises {
       int number = i;
       CompletableFuture<HeldLock> waiting = leases.get(i % leases.size()).lockAsync(prefix, WAIT);
       done.add(
-          waiting.thenAccept(
-              lock -> {
-                synchronized (order) {
-                  order.add(number);
-                  tokens.add(lock.token());
-                }
-                lock.close();
-              }));
+          waiting.thenAccept(lock -> {
+            synchronized (order) {
+              order.add(number);
+              tokens.add(lock.token());
+            }
+            lock.close();
+          }));
       until("waiter " + i, () -> leftOver(replicas.get(0), prefix).size() == 2 + number);
     }
     first.close();
@@ -137,11 +136,10 @@ final class LockPromises {
             LockLostException.class,
             "transact",
             () ->
-                guarded.transact(
-                    tx -> {
-                      tx.delete(bytes(prefix + "a"));
-                      return "";
-                    }));
+                guarded.transact(tx -> {
+                  tx.delete(bytes(prefix + "a"));
+                  return "";
+                }));
         refused(
             UnsupportedOperationException.class,
             "a prefix",
@@ -218,7 +216,7 @@ final class LockPromises {
       CompletableFuture<Boolean> told = new CompletableFuture<>();
       lock.onLost(() -> told.complete(lock.isHeld()));
       for (var entry : kv.scan(KeyRange.prefix(bytes("kvorum.lock/seat/" + prefix)), 10)) {
-        Commit unused = kv.delete(entry.key());
+        var _ = kv.delete(entry.key());
       }
       equal(false, Blocking.join(told.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS)), "still held");
       CompletableFuture<Boolean> toldLater = new CompletableFuture<>();

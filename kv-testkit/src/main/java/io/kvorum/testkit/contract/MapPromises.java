@@ -87,7 +87,7 @@ final class MapPromises {
       equal(true, Blocking.join(map.replaceAsync("k", 1L, 2L)), "replaced asynchronously");
       equal(
           4L, Blocking.join(map.computeAsync("k", (key, value) -> 4L)), "computed asynchronously");
-      Commit unused = Blocking.join(map.removeAsync("k"));
+      var _ = Blocking.join(map.removeAsync("k"));
     }
   }
 
@@ -128,7 +128,7 @@ final class MapPromises {
 
   private static void delete(KvMap<Long, String> map, long key) {
     if (key == 1) {
-      Commit unused = map.clear();
+      var _ = map.clear();
     }
   }
 
@@ -136,17 +136,16 @@ final class MapPromises {
     for (ReplicatedKv kv : replicas) {
       KvMap<String, Long> a = map(kv, prefix + "a/");
       KvMap<String, Long> b = map(kv, prefix + "b/");
-      Commit unused = a.put("k", 10L);
+      var _ = a.put("k", 10L);
       long moved =
-          kv.transact(
-              tx -> {
-                long amount = a.in(tx).getOrDefault("k", 0L);
-                a.in(tx).remove("k");
-                b.in(tx).put("k", amount);
-                equal(List.of(Map.entry("k", amount)), b.in(tx).entries(null, null, 5), "own");
-                equal(false, a.in(tx).containsKey("k"), "removed in the transaction");
-                return amount;
-              });
+          kv.transact(tx -> {
+            long amount = a.in(tx).getOrDefault("k", 0L);
+            a.in(tx).remove("k");
+            b.in(tx).put("k", amount);
+            equal(List.of(Map.entry("k", amount)), b.in(tx).entries(null, null, 5), "own");
+            equal(false, a.in(tx).containsKey("k"), "removed in the transaction");
+            return amount;
+          });
       equal(10L, moved, "moved");
       equal(null, a.get("k"), "gone here");
       equal(10L, b.get("k"), "there instead");
@@ -155,7 +154,7 @@ final class MapPromises {
 
   private static void strangers(List<ReplicatedKv> replicas, String prefix) {
     ReplicatedKv kv = replicas.get(0);
-    Commit unused = kv.put(bytes(prefix + "k"), bytes("three"));
+    var _ = kv.put(bytes(prefix + "k"), bytes("three"));
     try {
       Long found = map(kv, prefix).get("k");
       throw new AssertionError("expected a decoding failure, but got " + found);

@@ -212,7 +212,7 @@ final class MirrorPromises {
   /** The new key comes first in its transaction, when the old key is still there. */
   private static void replacements(List<ReplicatedKv> replicas, String prefix) {
     KvMap<String, Long> map = map(replicas.get(0), prefix);
-    Commit unused = map.putAll(Map.of("x", 1L, "y", 2L));
+    var _ = map.putAll(Map.of("x", 1L, "y", 2L));
     try (KvMirror<String, Long> mirror = map.mirror(2, PATIENCE)) {
       for (String key : List.of("c", "b", "a")) {
         Commit replaced =

@@ -48,8 +48,7 @@ final class OutcomePromises {
       // With one millisecond left a write is not sent to another node, so a client needs two.
       Duration tooShort = Duration.ofMillis(1 + i / replicas.size() % 2);
       try {
-        Commit unused =
-            replicas.get(i % replicas.size()).withTimeout(tooShort).put(bytes(key), bytes("v"));
+        var _ = replicas.get(i % replicas.size()).withTimeout(tooShort).put(bytes(key), bytes("v"));
       } catch (OutcomeUnknownException e) {
         RequestId id =
             e.requestId().orElseThrow(() -> new AssertionError("the write has no request id", e));

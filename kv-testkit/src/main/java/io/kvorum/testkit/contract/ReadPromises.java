@@ -51,7 +51,7 @@ final class ReadPromises {
   }
 
   private static void scans(List<ReplicatedKv> replicas, String prefix) {
-    Commit unused = write(replicas.get(0), prefix, "v", "a", "a0", "b", "c");
+    var _ = write(replicas.get(0), prefix, "v", "a", "a0", "b", "c");
     ReadOptions options = ReadOptions.linearizable();
     KeyRange all = KeyRange.prefix(bytes(prefix));
     KeyRange some = KeyRange.of(bytes(prefix + "a0"), bytes(prefix + "c"));
@@ -72,7 +72,7 @@ final class ReadPromises {
   private static void snapshots(List<ReplicatedKv> replicas, String prefix) {
     Commit first = write(replicas.get(0), prefix, "1", "a", "b");
     Commit second = replicas.get(replicas.size() - 1).delete(bytes(prefix + "a"));
-    Commit unused = write(replicas.get(0), prefix, "3", "b", "c");
+    var _ = write(replicas.get(0), prefix, "3", "b", "c");
     for (ReplicatedKv kv : replicas) {
       for (int i = 0; i < 2; i++) {
         equal(
@@ -100,7 +100,7 @@ final class ReadPromises {
           equal("v", text(reader.get(bytes(prefix + "k"), options)), options.toString());
         }
       }
-      Commit unused = writer.delete(bytes(prefix + "k"));
+      var _ = writer.delete(bytes(prefix + "k"));
     }
   }
 

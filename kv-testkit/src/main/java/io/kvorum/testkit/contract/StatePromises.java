@@ -49,7 +49,7 @@ final class StatePromises {
 
   private static void getAll(List<ReplicatedKv> replicas, String prefix) {
     ReplicatedKv writer = replicas.get(0);
-    Commit unused =
+    var _ =
         writer.write(
             List.of(
                 Mutation.put(bytes(prefix + "a"), bytes("1")),
@@ -92,7 +92,7 @@ final class StatePromises {
     for (String key : List.of("a", "b", "c")) {
       mutations.add(Mutation.put(bytes(prefix + key), bytes("v")));
     }
-    Commit unused = replicas.get(0).write(mutations);
+    var _ = replicas.get(0).write(mutations);
     KeyRange range = KeyRange.prefix(bytes(prefix));
     for (ReplicatedKv kv : replicas) {
       equal(List.of(prefix + "c=v", prefix + "b=v"), texts(kv.reverseScan(range, 2)), "a scan");

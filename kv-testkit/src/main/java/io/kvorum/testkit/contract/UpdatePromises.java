@@ -94,7 +94,7 @@ final class UpdatePromises {
       equal(9L, replica.counter(prefix + "n").get(), "as a counter");
       equal(9L, replica.map(prefix, Codec.utf8(), Codec.int64()).get("n"), "in a map");
     }
-    Commit unused = kv.counter(prefix + "n").reset();
+    var _ = kv.counter(prefix + "n").reset();
     equal(0L, kv.counter(prefix + "n").get(), "after a reset");
   }
 
@@ -110,7 +110,7 @@ final class UpdatePromises {
       Expect.value("x", replicas.get(0), prefix + "k");
       that(kv.update(Update.compareAndDelete(key, bytes("x"))).isApplied(), "deleted");
     }
-    Commit unused = kv.putStream(key, new ByteArrayInputStream(new byte[2 << 20]));
+    var _ = kv.putStream(key, new ByteArrayInputStream(new byte[2 << 20]));
     refused(LargeValueException.class, "large", () -> kv.update(Update.putIfAbsent(key, key)));
   }
 
@@ -153,41 +153,37 @@ final class UpdatePromises {
     Counter a = kv.counter(prefix + "a");
     Counter z = kv.counter(prefix + "z");
     KvMap<String, Long> map = kv.map(prefix, Codec.utf8(), Codec.int64());
-    long unused = a.add(10);
-    kv.transact(
-        tx -> {
-          a.add(tx, 1);
-          a.add(tx, 2);
-          z.add(tx, 3);
-          return null;
-        });
+    var _ = a.add(10);
+    kv.transact(tx -> {
+      a.add(tx, 1);
+      a.add(tx, 2);
+      z.add(tx, 3);
+      return null;
+    });
     equal(List.of(13L, 3L), List.of(a.get(), z.get()), "without a read");
-    kv.transact(
-        tx -> {
-          a.add(tx, 1);
-          equal(14L, map.in(tx).get("a"), "a read sees the update");
-          a.add(tx, 1);
-          z.add(tx, 1);
-          equal(
-              List.of(Map.entry("a", 15L), Map.entry("z", 4L)),
-              map.in(tx).entries(null, null, 9),
-              "a scan");
-          equal(
-              false, tx.update(Update.putIfAbsent(bytes(prefix + "z"), bytes(""))), "it is there");
-          kv.counter(prefix + "m").add(tx, 1);
-          map.in(tx).put("m", 7L);
-          return null;
-        });
+    kv.transact(tx -> {
+      a.add(tx, 1);
+      equal(14L, map.in(tx).get("a"), "a read sees the update");
+      a.add(tx, 1);
+      z.add(tx, 1);
+      equal(
+          List.of(Map.entry("a", 15L), Map.entry("z", 4L)),
+          map.in(tx).entries(null, null, 9),
+          "a scan");
+      equal(false, tx.update(Update.putIfAbsent(bytes(prefix + "z"), bytes(""))), "it is there");
+      kv.counter(prefix + "m").add(tx, 1);
+      map.in(tx).put("m", 7L);
+      return null;
+    });
     refused(
         InvalidArgumentException.class,
         "overflow",
         () ->
-            kv.transact(
-                tx -> {
-                  map.in(tx).remove("a");
-                  z.add(tx, Long.MAX_VALUE);
-                  return null;
-                }));
+            kv.transact(tx -> {
+              map.in(tx).remove("a");
+              z.add(tx, Long.MAX_VALUE);
+              return null;
+            }));
     equal(Map.of("a", 15L, "m", 7L, "z", 4L), map.asMap(), "at the end");
   }
 
@@ -202,17 +198,16 @@ final class UpdatePromises {
         };
     Counter counter = kv.guardedBy(isOpen).counter(prefix + "n");
     equal(1L, counter.increment(), "while the guard stands");
-    Commit unused = kv.put(closed, closed);
+    var _ = kv.put(closed, closed);
     refused(IllegalStateException.class, "alone", counter::increment);
     refused(
         IllegalStateException.class,
         "in a transaction",
         () ->
-            kv.transact(
-                tx -> {
-                  counter.add(tx, 1);
-                  return null;
-                }));
+            kv.transact(tx -> {
+              counter.add(tx, 1);
+              return null;
+            }));
     equal(1L, counter.get(), "at the end");
   }
 
@@ -263,7 +258,7 @@ final class UpdatePromises {
     KvMap<String, Long> map =
         kv.map(prefix, Codec.utf8(), Codec.utf8().as(Long::valueOf, String::valueOf));
     for (String key : List.of("a", "b", "c")) {
-      Commit unused = kv.put(bytes(prefix + key), bytes("007"));
+      var _ = kv.put(bytes(prefix + key), bytes("007"));
     }
     equal(true, map.replace("a", 7L, 8L), "replaced");
     equal(true, Blocking.join(map.replaceAsync("b", 7L, 9L)), "replaced asynchronously");

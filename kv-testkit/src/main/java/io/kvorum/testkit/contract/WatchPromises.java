@@ -36,7 +36,7 @@ final class WatchPromises {
   /* Another group could still commit at the same timestamp, until it has been read there. */
   private static long begin(ReplicatedKv kv, String prefix) {
     long start = kv.put(bytes(prefix), bytes("begin")).timestamp();
-    var unused = kv.scan(KeyRange.prefix(bytes(prefix)), 1_000, ReadOptions.at(start));
+    var _ = kv.scan(KeyRange.prefix(bytes(prefix)), 1_000, ReadOptions.at(start));
     return start;
   }
 
@@ -76,12 +76,11 @@ final class WatchPromises {
 
     List<String> events() {
       List<String> events = new ArrayList<>();
-      byTimestamp.forEach(
-          (timestamp, puts) -> {
-            StringBuilder event = new StringBuilder().append(timestamp);
-            puts.forEach((key, value) -> event.append(' ').append(key).append('=').append(value));
-            events.add(event.toString());
-          });
+      byTimestamp.forEach((timestamp, puts) -> {
+        StringBuilder event = new StringBuilder().append(timestamp);
+        puts.forEach((key, value) -> event.append(' ').append(key).append('=').append(value));
+        events.add(event.toString());
+      });
       return events;
     }
   }
@@ -98,12 +97,11 @@ final class WatchPromises {
                 Mutation.put(bytes(prefix + "k1"), bytes("3"))));
     Commit outside = kv.put(bytes(prefix + "l"), bytes("4"));
     Commit prefixDelete = kv.deletePrefix(bytes(prefix));
-    String unused =
-        kv.transact(
-            tx -> {
-              tx.put(bytes(prefix + "k3"), bytes("5"));
-              return "";
-            });
+    String _ =
+        kv.transact(tx -> {
+          tx.put(bytes(prefix + "k3"), bytes("5"));
+          return "";
+        });
     Commit put = kv.put(bytes(prefix + "k4"), bytes("6"));
     that(outside.timestamp() > both.timestamp(), "commits rise");
     for (ReplicatedKv watcher : replicas) {

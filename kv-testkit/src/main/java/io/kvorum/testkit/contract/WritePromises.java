@@ -46,7 +46,7 @@ final class WritePromises {
     for (ReplicatedKv writer : replicas) {
       for (int i = 0; i < 5; i++) {
         String text = "v" + n++;
-        Commit unused = writer.put(bytes(prefix + "k"), bytes(text));
+        var _ = writer.put(bytes(prefix + "k"), bytes(text));
         for (ReplicatedKv reader : replicas) {
           value(text, reader, prefix + "k");
           equal(
@@ -179,7 +179,7 @@ final class WritePromises {
       var put = kv.putAsync(key, text);
       text[0] = 'X';
       key[key.length - 1] = 'X';
-      Commit unused = Blocking.join(put);
+      var _ = Blocking.join(put);
       byte[] found = kv.get(bytes(prefix + "k"));
       equal("before", Expect.text(found), "the value at the time of the call");
       if (found != null) {

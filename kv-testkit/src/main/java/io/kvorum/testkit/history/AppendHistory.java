@@ -144,16 +144,15 @@ public final class AppendHistory {
       for (Call call : calls) {
         if (call.outcome() == Outcome.OK) {
           call.reads()
-              .forEach(
-                  (name, read) -> {
-                    if (!lists.getOrDefault(name, List.of()).subList(0, read.size()).equals(read)) {
-                      throw new FlawException(
-                          "two reads disagree on the appends to list "
-                              + name
-                              + ", as if it had two pasts; one of the reads is "
-                              + call);
-                    }
-                  });
+              .forEach((name, read) -> {
+                if (!lists.getOrDefault(name, List.of()).subList(0, read.size()).equals(read)) {
+                  throw new FlawException(
+                      "two reads disagree on the appends to list "
+                          + name
+                          + ", as if it had two pasts; one of the reads is "
+                          + call);
+                }
+              });
         }
       }
     }
@@ -178,16 +177,15 @@ public final class AppendHistory {
       calls
           .get(reader)
           .reads()
-          .forEach(
-              (name, read) -> {
-                List<String> list = lists.getOrDefault(name, List.of());
-                if (!read.isEmpty()) {
-                  edge(appender(name, read.get(read.size() - 1)), reader);
-                }
-                if (read.size() < list.size()) {
-                  edge(reader, appender(name, list.get(read.size())));
-                }
-              });
+          .forEach((name, read) -> {
+            List<String> list = lists.getOrDefault(name, List.of());
+            if (!read.isEmpty()) {
+              edge(appender(name, read.get(read.size() - 1)), reader);
+            }
+            if (read.size() < list.size()) {
+              edge(reader, appender(name, list.get(read.size())));
+            }
+          });
     }
 
     private int appender(String name, String element) {
@@ -196,18 +194,12 @@ public final class AppendHistory {
 
     private void checkKept(Call call) {
       call.appends()
-          .forEach(
-              (name, element) -> {
-                if (!lists.getOrDefault(name, List.of()).contains(element)) {
-                  throw new FlawException(
-                      "the list "
-                          + name
-                          + " has lost "
-                          + element
-                          + ", which was appended by "
-                          + call);
-                }
-              });
+          .forEach((name, element) -> {
+            if (!lists.getOrDefault(name, List.of()).contains(element)) {
+              throw new FlawException(
+                  "the list " + name + " has lost " + element + ", which was appended by " + call);
+            }
+          });
     }
 
     private void edge(int from, int to) {

@@ -90,14 +90,12 @@ final class HistoryGrammar {
   }
 
   private static String print(ReadPromise promise) {
-    if (promise instanceof ReadPromise.AtLeast p) {
-      return "at-least:" + p.timestamp();
-    } else if (promise instanceof ReadPromise.At p) {
-      return "at:" + p.timestamp();
-    } else if (promise instanceof ReadPromise.Stale p) {
-      return "stale:" + p.maxAgeNanos();
-    }
-    return "linearizable";
+    return switch (promise) {
+      case ReadPromise.AtLeast p -> "at-least:" + p.timestamp();
+      case ReadPromise.At p -> "at:" + p.timestamp();
+      case ReadPromise.Stale p -> "stale:" + p.maxAgeNanos();
+      default -> "linearizable";
+    };
   }
 
   private static ReadPromise promise(String word) {

@@ -83,19 +83,17 @@ public record Operation(
   Stream<String> keys() {
     return Stream.concat(
         effects.stream()
-            .flatMap(
-                effect ->
-                    effect instanceof Effect.Put put
-                        ? Stream.of(put.key())
-                        : effect instanceof Effect.Delete delete
-                            ? Stream.of(delete.key())
-                            : Stream.empty()),
+            .flatMap(effect ->
+                effect instanceof Effect.Put put
+                    ? Stream.of(put.key())
+                    : effect instanceof Effect.Delete delete
+                        ? Stream.of(delete.key())
+                        : Stream.empty()),
         observations.stream()
-            .flatMap(
-                seen ->
-                    seen instanceof Observation.Point point
-                        ? Stream.of(point.key())
-                        : ((Observation.Range) seen).entries().stream().map(e -> e.key())));
+            .flatMap(seen ->
+                seen instanceof Observation.Point point
+                    ? Stream.of(point.key())
+                    : ((Observation.Range) seen).entries().stream().map(e -> e.key())));
   }
 
   /** This call as a commit whose timestamp has become known. */

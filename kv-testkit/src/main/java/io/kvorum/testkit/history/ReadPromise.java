@@ -31,14 +31,11 @@ public sealed interface ReadPromise {
 
   /** The promise of a read with these options. */
   static ReadPromise of(ReadOptions options) {
-    if (options instanceof ReadOptions.AtLeast read) {
-      return new AtLeast(read.commitTs());
-    } else if (options instanceof ReadOptions.At read) {
-      return new At(read.timestamp());
-    } else if (options instanceof ReadOptions.Stale read) {
-      return new Stale(read.maxAge().toNanos());
-    } else {
-      return new Linearizable();
-    }
+    return switch (options) {
+      case ReadOptions.AtLeast read -> new AtLeast(read.commitTs());
+      case ReadOptions.At read -> new At(read.timestamp());
+      case ReadOptions.Stale read -> new Stale(read.maxAge().toNanos());
+      default -> new Linearizable();
+    };
   }
 }

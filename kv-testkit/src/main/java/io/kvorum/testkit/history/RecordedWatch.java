@@ -52,15 +52,15 @@ public final class RecordedWatch {
   }
 
   private static Effect effect(Change change) {
-    if (change instanceof Change.Put put) {
-      return new Effect.Put(Latin.text(put.key()), Latin.text(put.value()));
-    } else if (change instanceof Change.Delete delete) {
-      return new Effect.Delete(Latin.text(delete.key()));
-    } else if (change instanceof Change.PutLarge put) {
-      throw new IllegalArgumentException(
-          "the test's history recorder does not support large values: " + put);
-    }
-    return new Effect.DeletePrefix(Latin.text(((Change.DeletePrefix) change).prefix()));
+    return switch (change) {
+      case Change.Put put -> new Effect.Put(Latin.text(put.key()), Latin.text(put.value()));
+      case Change.Delete delete -> new Effect.Delete(Latin.text(delete.key()));
+      case Change.PutLarge put ->
+          throw new IllegalArgumentException(
+              "the test's history recorder does not support large values: " + put);
+      case Change.DeletePrefix deletePrefix ->
+          new Effect.DeletePrefix(Latin.text(deletePrefix.prefix()));
+    };
   }
 
   /** Records that the watch has delivered everything up to this timestamp, or claims to have. */

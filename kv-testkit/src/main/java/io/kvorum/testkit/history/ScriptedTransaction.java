@@ -58,22 +58,21 @@ public record ScriptedTransaction(List<byte[]> reads, List<Scan> scans, List<Mut
   public Run on(ReplicatedKv kv) {
     AtomicReference<Commit> commit = new AtomicReference<>();
     Run seen =
-        kv.transact(
-            tx -> {
-              List<byte @Nullable []> values = new ArrayList<>();
-              reads.forEach(key -> values.add(tx.get(key)));
-              List<List<KeyValue>> found = new ArrayList<>();
-              scans.forEach(scan -> found.add(tx.scan(scan.range(), scan.limit())));
-              for (Mutation write : writes) {
-                if (write instanceof Mutation.Put put) {
-                  tx.put(put.key(), put.value());
-                } else {
-                  tx.delete(write.key());
-                }
-              }
-              tx.onCommit(commit::set);
-              return new Run(tx.readTimestamp(), values, found, null);
-            });
+        kv.transact(tx -> {
+          List<byte @Nullable []> values = new ArrayList<>();
+          reads.forEach(key -> values.add(tx.get(key)));
+          List<List<KeyValue>> found = new ArrayList<>();
+          scans.forEach(scan -> found.add(tx.scan(scan.range(), scan.limit())));
+          for (Mutation write : writes) {
+            if (write instanceof Mutation.Put put) {
+              tx.put(put.key(), put.value());
+            } else {
+              tx.delete(write.key());
+            }
+          }
+          tx.onCommit(commit::set);
+          return new Run(tx.readTimestamp(), values, found, null);
+        });
     return new Run(seen.readTs(), seen.values(), seen.scans(), commit.get());
   }
 

@@ -122,9 +122,7 @@ final class WatchJudge {
 
   private boolean matters(Map<String, Change> changes, long before) {
     return changes.entrySet().stream()
-        .anyMatch(
-            change ->
-                change.getValue().value() != null
-                    || timeline.valueAt(change.getKey(), before) != null);
+        .anyMatch(change ->
+            change.getValue().value() != null || timeline.valueAt(change.getKey(), before) != null);
   }
 }

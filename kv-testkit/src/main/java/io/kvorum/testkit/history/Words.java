@@ -175,14 +175,13 @@ final class Words {
     String text = bytes.length() > SHOWN ? bytes.substring(0, SHOWN) + "..." : bytes;
     StringBuilder plain = new StringBuilder("\"");
     text.chars()
-        .forEach(
-            c -> {
-              if (c >= ' ' && c < 127 && c != '"') {
-                plain.append((char) c);
-              } else {
-                plain.append(String.format(Locale.ROOT, "\\x%02x", c));
-              }
-            });
+        .forEach(c -> {
+          if (c >= ' ' && c < 127 && c != '"') {
+            plain.append((char) c);
+          } else {
+            plain.append(String.format(Locale.ROOT, "\\x%02x", c));
+          }
+        });
     return plain.append('"').toString();
   }
 }

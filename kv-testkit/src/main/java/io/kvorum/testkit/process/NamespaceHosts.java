@@ -65,7 +65,7 @@ public final class NamespaceHosts implements Hosts {
 
   /** Returns why such hosts cannot be created here; empty if they can. */
   public static Optional<String> unavailable() {
-    try (NamespaceHosts unused = create(1)) {
+    try (var _ = create(1)) {
       return Optional.empty();
     } catch (ReplicaProcessException e) {
       return Optional.of("network namespaces need Linux, root and iproute2: " + e.getMessage());

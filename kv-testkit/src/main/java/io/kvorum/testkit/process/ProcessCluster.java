@@ -174,7 +174,7 @@ public final class ProcessCluster implements AutoCloseable {
    * Such a replica therefore counts as failed.
    */
   public void awaitEveryLog() {
-    List<String> unused =
+    List<String> _ =
         await(
             "an entry in every log",
             () ->
@@ -286,7 +286,7 @@ public final class ProcessCluster implements AutoCloseable {
   public void remove(String id, Duration timeout) {
     String leader = awaitLeader();
     String asked = leader.equals(id) ? others(id).get(0) : leader;
-    String unused =
+    var _ =
         process(asked)
             .ask("REMOVE " + timeout.toMillis() + " " + id, timeout.plus(Duration.ofSeconds(5)));
     members.remove(id);

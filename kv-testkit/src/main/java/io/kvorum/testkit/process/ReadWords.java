@@ -11,15 +11,12 @@ final class ReadWords {
   private ReadWords() {}
 
   static String word(ReadOptions options) {
-    if (options instanceof ReadOptions.AtLeast read) {
-      return "at-least:" + read.commitTs();
-    } else if (options instanceof ReadOptions.At read) {
-      return "at:" + read.timestamp();
-    } else if (options instanceof ReadOptions.Stale read) {
-      return "stale:" + read.maxAge().toMillis();
-    } else {
-      return options instanceof ReadOptions.Lease ? "lease" : "linearizable";
-    }
+    return switch (options) {
+      case ReadOptions.AtLeast read -> "at-least:" + read.commitTs();
+      case ReadOptions.At read -> "at:" + read.timestamp();
+      case ReadOptions.Stale read -> "stale:" + read.maxAge().toMillis();
+      default -> options instanceof ReadOptions.Lease ? "lease" : "linearizable";
+    };
   }
 
   static ReadOptions options(String word) {

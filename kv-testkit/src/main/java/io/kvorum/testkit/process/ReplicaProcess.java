@@ -89,7 +89,7 @@ public final class ReplicaProcess implements AutoCloseable {
   public void awaitReady() {
     CompletableFuture<String> ready = open.get(READY);
     if (ready != null) {
-      String unused = await(READY, ready, START, "start");
+      var _ = await(READY, ready, START, "start");
     }
   }
 
@@ -118,8 +118,7 @@ public final class ReplicaProcess implements AutoCloseable {
 
   /** Moves leadership to a replica, from the current leader. */
   public void transferLeadership(String peer, Duration timeout) {
-    String unused =
-        ask("TRANSFER " + timeout.toMillis() + " " + peer, timeout.plus(Duration.ofSeconds(5)));
+    var _ = ask("TRANSFER " + timeout.toMillis() + " " + peer, timeout.plus(Duration.ofSeconds(5)));
   }
 
   /**
@@ -155,7 +154,7 @@ public final class ReplicaProcess implements AutoCloseable {
   /** Ends the process as {@code kill -9} does, and returns when it is gone. */
   public synchronized void kill() {
     process.destroyForcibly();
-    boolean unused = awaitExit(STOP);
+    var _ = awaitExit(STOP);
     if (killAtExit != null) {
       killAtExit.dismiss();
       killAtExit = null;
@@ -168,7 +167,7 @@ public final class ReplicaProcess implements AutoCloseable {
    * @return whether the process has ended within that period
    */
   public boolean terminate(Duration grace) {
-    boolean unused = process.toHandle().destroy(); // Process.destroy would close stdin too
+    var _ = process.toHandle().destroy(); // Process.destroy would close stdin too
     boolean hasEnded = awaitExit(grace);
     kill();
     return hasEnded;
@@ -220,7 +219,7 @@ public final class ReplicaProcess implements AutoCloseable {
     if (process.isAlive()) {
       resumeIfPaused();
       try {
-        String unused = ask("STOP", STOP);
+        var _ = ask("STOP", STOP);
       } catch (ReplicaProcessException e) {
         kill(); // the child no longer responds, so a clean stop is impossible
         return;

@@ -121,7 +121,7 @@ public final class ReplicaProgram {
 
   private static void set(KvNode.Builder builder, String setting) {
     String[] parts = setting.split("=", 2);
-    KvNode.Builder unused =
+    var _ =
         switch (parts[0]) {
           case "sync" -> builder.fsmSyncMode(SyncMode.valueOf(parts[1]));
           case "election" -> {

@@ -42,7 +42,7 @@ final class WatchQuestion implements Flow.Subscriber<CommitEvent> {
 
   private List<CommitEvent> await(long millis) {
     try {
-      boolean unused = ended.await(millis, TimeUnit.MILLISECONDS);
+      var _ = ended.await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -92,15 +92,16 @@ final class WatchQuestion implements Flow.Subscriber<CommitEvent> {
     for (CommitEvent event : events) {
       text.append(text.isEmpty() ? "@" : " @").append(event.commitTs());
       for (Change change : event.changes()) {
-        if (change instanceof Change.Put put) {
-          text.append(" p ").append(Words.word(put.key()));
-          text.append(' ').append(Words.word(put.value()));
-        } else if (change instanceof Change.PutLarge put) {
-          text.append(" l ").append(Words.word(put.key())).append(' ').append(put.length());
-        } else if (change instanceof Change.Delete delete) {
-          text.append(" d ").append(Words.word(delete.key()));
-        } else {
-          text.append(" x ").append(Words.word(((Change.DeletePrefix) change).prefix()));
+        switch (change) {
+          case Change.Put put -> {
+            text.append(" p ").append(Words.word(put.key()));
+            text.append(' ').append(Words.word(put.value()));
+          }
+          case Change.PutLarge put ->
+              text.append(" l ").append(Words.word(put.key())).append(' ').append(put.length());
+          case Change.Delete delete -> text.append(" d ").append(Words.word(delete.key()));
+          case Change.DeletePrefix deletePrefix ->
+              text.append(" x ").append(Words.word(deletePrefix.prefix()));
         }
       }
     }

@@ -35,7 +35,7 @@ public final class Tank {
   }
 
   public synchronized void drain() {
-    var unused = buckets.remove(0);
+    var _ = buckets.remove(0);
   }
 
   @Override

@@ -47,7 +47,7 @@ public final class RelaxedStores {
 
   /** Writes the next tombstones of a prefix delete, if one stands. */
   public static void step(RocksMvccStore store) {
-    boolean unused = store.live().tombstones().step();
+    var _ = store.live().tombstones().step();
   }
 
   /** Has RocksDB write its memtable to a file, as it does when one is full. */

@@ -95,12 +95,11 @@ class BackupStatusTest {
       await().atMost(PATIENCE).until(() -> oldest(node).compareTo(oldest) > 0);
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () -> {
-                Diagnosis found = node.cluster().diagnose();
-                assertThat(found.facts().get("backup_keeper")).matches("n\\d");
-                assertThat(found.problems()).noneMatch(text -> text.contains("Backups"));
-              });
+          .untilAsserted(() -> {
+            Diagnosis found = node.cluster().diagnose();
+            assertThat(found.facts().get("backup_keeper")).matches("n\\d");
+            assertThat(found.problems()).noneMatch(text -> text.contains("Backups"));
+          });
 
       String keeper = node.cluster().diagnose().facts().get("backup_keeper");
       cluster.ids().stream().filter(id -> !id.equals(other(keeper))).forEach(cluster::stop);
@@ -128,11 +127,10 @@ class BackupStatusTest {
 
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(node.cluster().diagnose().facts())
-                      .containsEntry("backup_age", "unknown")
-                      .doesNotContainKeys("backup_oldest", "backup_newest", "backup_full"));
+          .untilAsserted(() ->
+              assertThat(node.cluster().diagnose().facts())
+                  .containsEntry("backup_age", "unknown")
+                  .doesNotContainKeys("backup_oldest", "backup_newest", "backup_full"));
     }
   }
 

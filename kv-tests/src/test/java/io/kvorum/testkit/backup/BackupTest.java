@@ -75,7 +75,7 @@ class BackupTest {
     }
 
     KvNode.Builder other = KvNode.builder().dataDir(folder.resolve("other"));
-    Commit unused = other.restore(stream);
+    var _ = other.restore(stream);
     try (KvNode node = other.start()) {
       assertThat(node.store().getAt(KEY, node.store().lastCommitTs()))
           .isEqualTo("later".getBytes(UTF_8));
@@ -114,7 +114,7 @@ class BackupTest {
     }
     for (Path source : List.of(backups, backup.path())) {
       Path restored = folder.resolve("from-" + source.getFileName());
-      Commit unused = KvNode.builder().dataDir(restored).restore(source);
+      var _ = KvNode.builder().dataDir(restored).restore(source);
       try (Stream<Path> files = Files.walk(restored.resolve("store"))) {
         List<Path> tables = files.filter(file -> file.toString().endsWith(".sst")).toList();
         assertThat(tables).isNotEmpty();
@@ -175,7 +175,7 @@ class BackupTest {
 
   private static void put(KvNode node, int times) {
     for (int i = 0; i < times; i++) {
-      Commit unused = node.kv().put(KEY, String.valueOf(i).getBytes(UTF_8));
+      var _ = node.kv().put(KEY, String.valueOf(i).getBytes(UTF_8));
     }
   }
 

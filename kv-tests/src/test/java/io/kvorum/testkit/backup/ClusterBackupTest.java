@@ -61,11 +61,10 @@ class ClusterBackupTest {
 
     assertThatThrownBy(() -> nextOrder("original"))
         .hasMessageContainingAll("kv restore", "kv backups assign " + backups())
-        .satisfies(
-            e -> {
-              String history = String.valueOf(e.getMessage()).replaceAll(".* ", "");
-              BackupFolder.assign(backups(), UUID.fromString(history));
-            });
+        .satisfies(e -> {
+          String history = String.valueOf(e.getMessage()).replaceAll(".* ", "");
+          BackupFolder.assign(backups(), UUID.fromString(history));
+        });
     assertThat(nextOrder("original")).isEqualTo(2);
   }
 
@@ -73,7 +72,7 @@ class ClusterBackupTest {
   void aMemberOnANewDiskIsNotTakenForAnotherStore() throws IOException {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("nodes"), 3)) {
       cluster.awaitKv().put(KEY, KEY);
-      ClusterBackup unused = cluster.node("n1").keepClusterBackups(backups(), SELDOM);
+      var _ = cluster.node("n1").keepClusterBackups(backups(), SELDOM);
       eventually(
           () -> BackupFolder.holdsBackups(backups()) && !BackupFolder.list(backups()).isEmpty());
       cluster.stop("n3");
@@ -87,7 +86,7 @@ class ClusterBackupTest {
   void aPlacedGroupWithoutRoutesIsRestoredAndGetsItsReplicasAgain() {
     try (KvNode node = seed("old", 0).seeds(addresses.get(0)).replicas(1).start()) {
       node.cluster().createGroup("invoices", PATIENCE);
-      ClusterBackup unused = node.keepClusterBackups(backups(), SELDOM);
+      var _ = node.keepClusterBackups(backups(), SELDOM);
       eventually(() -> Files.exists(backups().resolve("NEWEST")));
       node.kv().put(KEY, bytes("paid"));
       node.groups().get("invoices").kv().put(KEY, bytes("sent"));
@@ -162,7 +161,7 @@ class ClusterBackupTest {
     String before = Files.readString(backups().resolve("NEWEST"));
     try (KvNode node = settings.start()) {
       node.kv().put(KEY, KEY);
-      ClusterBackup unused = node.keepClusterBackups(backups(), SELDOM);
+      var _ = node.keepClusterBackups(backups(), SELDOM);
       eventually(() -> !Files.readString(backups().resolve("NEWEST")).equals(before));
     }
     in("restored").restore(backups());
@@ -178,11 +177,10 @@ class ClusterBackupTest {
         ClusterBackup kept = node.keepClusterBackups(backups(), SELDOM)) {
       long order = node.kv().counter("order-id").increment();
       long committed = node.kv().readTimestamp();
-      eventually(
-          () ->
-              kept.isKeeper()
-                  && BackupFolder.verify(backups()).spans().stream()
-                      .anyMatch(span -> span.last() >= committed));
+      eventually(() ->
+          kept.isKeeper()
+              && BackupFolder.verify(backups()).spans().stream()
+                  .anyMatch(span -> span.last() >= committed));
       return order;
     }
   }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.Commit;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.KvNode;
@@ -39,7 +38,7 @@ final class DamagedSourceTest {
   void damageAndHashAgain() throws Exception {
     backups = folder.resolve("backups");
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
-      Commit unused = Folders.put(node, "1");
+      var _ = Folders.put(node, "1");
       backup = node.backup(backups).path();
     }
     table = Folders.find(backup, ".*[.]sst").get(0);

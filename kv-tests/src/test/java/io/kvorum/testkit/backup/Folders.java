@@ -101,7 +101,7 @@ final class Folders {
         if (Files.isDirectory(file)) {
           Files.createDirectories(target);
         } else {
-          Path unused = Files.copy(file, target);
+          var _ = Files.copy(file, target);
         }
       }
     }

@@ -83,7 +83,7 @@ class GroupsBackupTest {
   private static KvNode open(LocalCluster cluster) {
     KvNode node = cluster.awaitLeader();
     for (String group : List.of("a", "b", "c")) {
-      String unused = node.groups().add(group, cluster.group()).awaitLeader(PATIENCE);
+      var _ = node.groups().add(group, cluster.group()).awaitLeader(PATIENCE);
     }
     node.groups().route(Routes.all("a").from(bytes("h"), "b").from(bytes("q"), "c"));
     ReplicatedKv kv = node.groups().sharded();
@@ -96,12 +96,11 @@ class GroupsBackupTest {
   private static void transfer(ReplicatedKv kv, Random random) {
     int from = random.nextInt(ACCOUNTS);
     int to = (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
-    kv.transact(
-        tx -> {
-          tx.put(account(from), bytes(String.valueOf(amount(tx.get(account(from))) - 1)));
-          tx.put(account(to), bytes(String.valueOf(amount(tx.get(account(to))) + 1)));
-          return "";
-        });
+    kv.transact(tx -> {
+      tx.put(account(from), bytes(String.valueOf(amount(tx.get(account(from))) - 1)));
+      tx.put(account(to), bytes(String.valueOf(amount(tx.get(account(to))) + 1)));
+      return "";
+    });
   }
 
   private static int sum(List<KeyValue> accounts) {
@@ -119,12 +118,11 @@ class GroupsBackupTest {
       for (int client = 0; client < 4; client++) {
         Random random = new Random(seed + client);
         clients.add(
-            CompletableFuture.runAsync(
-                () -> {
-                  while (!done.get()) {
-                    transfer(kv, random);
-                  }
-                }));
+            CompletableFuture.runAsync(() -> {
+              while (!done.get()) {
+                transfer(kv, random);
+              }
+            }));
       }
       for (int i = 0; i < MOMENTS; i++) {
         node.kv().put(bytes("backups"), bytes(String.valueOf(i)));
@@ -135,7 +133,7 @@ class GroupsBackupTest {
     }
     assertThat(moments).isSorted().doesNotHaveDuplicates();
     for (int i = 0; i < MOMENTS; i++) {
-      KvNode.Builder unused = restored(i, moments.get(i));
+      var _ = restored(i, moments.get(i));
       int sum = 0;
       for (String group : List.of("a", "b", "c")) {
         Path store = folder.resolve("new" + i + "/groups/" + group + "/store");
@@ -160,7 +158,7 @@ class GroupsBackupTest {
     try (KvNode node = builder.start()) {
       node.awaitLeader(PATIENCE);
       for (String group : List.of("a", "b", "c")) {
-        String unused = node.groups().get(group).awaitLeader(PATIENCE);
+        var _ = node.groups().get(group).awaitLeader(PATIENCE);
       }
       ReplicatedKv kv = node.groups().sharded();
       assertThat(sum(kv.scan(KeyRange.all(), 100))).isEqualTo(ACCOUNTS * EACH);
@@ -200,11 +198,11 @@ class GroupsBackupTest {
       joined.awaitLeader(PATIENCE);
       await().atMost(PATIENCE).until(() -> restored.members().size() == 2);
       for (String group : List.of("a", "b", "c")) {
-        String unused = joined.groups().join(group).awaitLeader(PATIENCE);
+        var _ = joined.groups().join(group).awaitLeader(PATIENCE);
       }
       assertThat(sum(joined.groups().sharded().scan(KeyRange.all(), 100)))
           .isEqualTo(ACCOUNTS * EACH);
-      Instant unused = restored.groups().backup(backups.resolveSibling("next"));
+      var _ = restored.groups().backup(backups.resolveSibling("next"));
     }
   }
 
@@ -240,10 +238,10 @@ class GroupsBackupTest {
       whole = node.groups().backup(backups);
       length = Files.size(newest(logs));
       transfer(node.groups().sharded(), new Random(seed));
-      Instant unused = node.groups().backup(backups);
+      var _ = node.groups().backup(backups);
     }
     try (FileChannel file = FileChannel.open(newest(logs), StandardOpenOption.WRITE)) {
-      FileChannel unused = file.truncate(length);
+      var _ = file.truncate(length);
     }
     KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("new")).cluster("restored");
     assertThatThrownBy(() -> builder.restore(backups))
@@ -292,18 +290,18 @@ class GroupsBackupTest {
       KvNode node = open(cluster);
       wanted = node.groups().backup(backups);
       node.groups().sharded().put(account(1), bytes("a mistake"));
-      Instant unused = node.groups().backup(backups);
+      var _ = node.groups().backup(backups);
     }
     try (KvNode node = restored(0, wanted).start()) {
       node.awaitLeader(PATIENCE);
       for (String group : List.of("a", "b", "c")) {
-        String unused = node.groups().get(group).awaitLeader(PATIENCE);
+        var _ = node.groups().get(group).awaitLeader(PATIENCE);
       }
       assertThat(node.groups().backup(backups)).isAfter(wanted);
     }
     try (KvNode node = restored(1, Instant.now()).start()) {
       node.awaitLeader(PATIENCE);
-      String unused = node.groups().get("b").awaitLeader(PATIENCE);
+      var _ = node.groups().get("b").awaitLeader(PATIENCE);
       assertThat(node.groups().sharded().get(account(1))).isEqualTo(bytes(String.valueOf(EACH)));
     }
   }
@@ -315,11 +313,11 @@ class GroupsBackupTest {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
       node.groups().sharded().putStream(bytes("m/large"), new ByteArrayInputStream(large));
-      Instant unused = node.groups().backup(backups);
+      var _ = node.groups().backup(backups);
     }
     try (KvNode node = restored(0, Instant.now()).start()) {
       node.awaitLeader(PATIENCE);
-      String unused = node.groups().get("b").awaitLeader(PATIENCE);
+      var _ = node.groups().get("b").awaitLeader(PATIENCE);
       try (LargeValue value = node.groups().sharded().openStream(bytes("m/large"))) {
         assertThat(value.readAllBytes()).isEqualTo(large);
       }
@@ -356,7 +354,7 @@ class GroupsBackupTest {
   void theCloseOfANodeNotesAMomentAndPruningKeepsIt() throws IOException {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
-      String unused = node.groups().add("apart", cluster.group()).awaitLeader(PATIENCE);
+      var _ = node.groups().add("apart", cluster.group()).awaitLeader(PATIENCE);
       BackupKeeper kept = (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1));
       await().atMost(Folders.PATIENCE).until(kept::hasBegun);
       node.groups().sharded().put(account(1), bytes(String.valueOf(EACH)));

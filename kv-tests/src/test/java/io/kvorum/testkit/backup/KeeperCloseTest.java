@@ -35,11 +35,10 @@ final class KeeperCloseTest {
         ClusterBackup keeper = node.keepClusterBackups(backups, SELDOM, 1, Duration.ZERO);
         await().atMost(PATIENCE).until(KeeperCloseTest::isPruning);
         prunesAfterClose =
-            CompletableFuture.supplyAsync(
-                () -> {
-                  keeper.close();
-                  return isPruning();
-                });
+            CompletableFuture.supplyAsync(() -> {
+              keeper.close();
+              return isPruning();
+            });
         await().atMost(PATIENCE).until(() -> !keeper.isKeeper());
       }
       assertThat(prunesAfterClose).succeedsWithin(PATIENCE).isEqualTo(false);
@@ -49,9 +48,8 @@ final class KeeperCloseTest {
   private static boolean isPruning() {
     return Thread.getAllStackTraces().values().stream()
         .flatMap(Stream::of)
-        .anyMatch(
-            frame ->
-                frame.getClassName().endsWith(".BackupKeeper")
-                    && frame.getMethodName().equals("prune"));
+        .anyMatch(frame ->
+            frame.getClassName().endsWith(".BackupKeeper")
+                && frame.getMethodName().equals("prune"));
   }
 }

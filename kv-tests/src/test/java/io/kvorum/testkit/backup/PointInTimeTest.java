@@ -75,7 +75,7 @@ class PointInTimeTest {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 60);
       awaitKept(node, kept);
-      Backup unused = node.backup(backups); // in the middle of it
+      var _ = node.backup(backups); // in the middle of it
       write(node.kv(), 60);
     }
     try (KvNode node = KvNode.open(data); // and across a restart
@@ -129,7 +129,7 @@ class PointInTimeTest {
     }
     Backup first = BackupFolder.list(backups).get(0);
     FileTime then = FileTime.from(Instant.now().minus(SELDOM.multipliedBy(2)));
-    Path unused = Files.setLastModifiedTime(first.path(), then);
+    var _ = Files.setLastModifiedTime(first.path(), then);
   }
 
   @Test
@@ -202,7 +202,7 @@ class PointInTimeTest {
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 20);
-      Backup unused = node.backup(backups);
+      var _ = node.backup(backups);
     }
     KvNode.Builder other = KvNode.builder().dataDir(folder.resolve("other"));
     assertThatThrownBy(() -> other.restore(backups, cut + 2))

@@ -87,11 +87,10 @@ final class TrialRestoreTest {
         ClusterBackup keeper = trial.keepClusterBackups(backups(), Folders.SELDOM)) {
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(trial.cluster().diagnose().problems())
-                      .anyMatch(problem -> problem.contains("kv backups assign " + backups()))
-                      .noneMatch(problem -> problem.contains("access rights")));
+          .untilAsserted(() ->
+              assertThat(trial.cluster().diagnose().problems())
+                  .anyMatch(problem -> problem.contains("kv backups assign " + backups()))
+                  .noneMatch(problem -> problem.contains("access rights")));
     }
   }
 
@@ -219,14 +218,11 @@ final class TrialRestoreTest {
       moments.put("back", writeAll(production, "back"));
     }
     assertThat(BackupFolder.verify(backups()).problems()).isEmpty();
-    moments.forEach(
-        (value, time) -> {
-          in("at " + value).restore(backups(), time);
-          try (KvNode node = start(in("at " + value))) {
-            assertThat(node.groups().sharded().get(new byte[] {1}))
-                .asString(UTF_8)
-                .isEqualTo(value);
-          }
-        });
+    moments.forEach((value, time) -> {
+      in("at " + value).restore(backups(), time);
+      try (KvNode node = start(in("at " + value))) {
+        assertThat(node.groups().sharded().get(new byte[] {1})).asString(UTF_8).isEqualTo(value);
+      }
+    });
   }
 }

@@ -97,11 +97,10 @@ final class BadCallsTest {
         "Transaction." + call,
         input,
         kv ->
-            kv.transact(
-                t -> {
-                  attempt.accept(t);
-                  return null;
-                }));
+            kv.transact(t -> {
+              attempt.accept(t);
+              return null;
+            }));
   }
 
   private static List<BadInput> writes() {

@@ -3,7 +3,6 @@ package io.kvorum.testkit.badinput;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.KvNode;
@@ -42,7 +41,7 @@ final class BadStartsTest {
   @BeforeAll
   static void start() throws IOException {
     open = KvNode.open(folder.resolve("open"));
-    Commit unused = open.kv().put(K, K);
+    var _ = open.kv().put(K, K);
     KvNode.open(folder.resolve("used")).close();
     Files.writeString(folder.resolve("file"), "x");
     taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

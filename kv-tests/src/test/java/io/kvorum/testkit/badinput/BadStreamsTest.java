@@ -3,7 +3,6 @@ package io.kvorum.testkit.badinput;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
@@ -44,7 +43,7 @@ final class BadStreamsTest {
   @BeforeAll
   static void start() {
     open = KvNode.open(folder.resolve("open"));
-    Commit unused = open.kv().withTimeout(Duration.ofSeconds(60)).putStream(K, large());
+    var _ = open.kv().withTimeout(Duration.ofSeconds(60)).putStream(K, large());
     closed = KvNode.open(folder.resolve("closed"));
     closed.close();
   }
@@ -96,7 +95,7 @@ final class BadStreamsTest {
     try (MvccCursor cursor =
         open.kv().openCursor(KeyRange.all(), false, ReadOptions.linearizable())) {
       if (cursor.next()) {
-        byte[] unused = cursor.value();
+        var _ = cursor.value();
       }
     }
   }

@@ -121,7 +121,7 @@ final class BoundedMemoryChild {
       byte[] value = value(i);
       keep(value);
       try {
-        var unused = kv.putAsync(key(i), value).whenComplete((commit, error) -> settled.release());
+        var _ = kv.putAsync(key(i), value).whenComplete((commit, error) -> settled.release());
         i++;
       } catch (OverloadedException e) {
         refused++;
@@ -156,13 +156,12 @@ final class BoundedMemoryChild {
     for (int i = 0; i < WRITES; i++) {
       free.acquire();
       byte[] value = value(i);
-      var unused =
+      var _ =
           kv.putAsync(key(i), value)
-              .whenComplete(
-                  (commit, error) -> {
-                    failed.addAndGet(error == null ? 0 : 1);
-                    free.release();
-                  });
+              .whenComplete((commit, error) -> {
+                failed.addAndGet(error == null ? 0 : 1);
+                free.release();
+              });
     }
     check(free.tryAcquire(IN_FLIGHT, WAIT_SECONDS, TimeUnit.SECONDS), "every write has ended");
     check(failed.get() == 0, failed + " writes failed");

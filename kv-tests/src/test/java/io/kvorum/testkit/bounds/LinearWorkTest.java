@@ -68,7 +68,7 @@ final class LinearWorkTest {
   record Mail(int id, String box, int rank) {}
 
   /** A filled map and table, and an empty queue. */
-  private static final class Fixture {
+  static final class Fixture {
     final String name = "n" + NAMES.incrementAndGet();
     final KvMap<Integer, Long> map = kv.map(name + "map/", Codec.int32(), Codec.int64());
     final WorkQueue<Mail> queue = WorkQueue.builder(name + "queue", Mail.class).open(kv);
@@ -164,11 +164,10 @@ final class LinearWorkTest {
   private static long cost(Loop loop, int items) {
     Fixture fixture = new Fixture(items);
     long before = THREADS.getCurrentThreadAllocatedBytes();
-    kv.transact(
-        tx -> {
-          IntStream.range(0, items - 1).forEach(i -> loop.step(fixture, tx, i));
-          return null;
-        });
+    kv.transact(tx -> {
+      IntStream.range(0, items - 1).forEach(i -> loop.step(fixture, tx, i));
+      return null;
+    });
     return THREADS.getCurrentThreadAllocatedBytes() - before;
   }
 

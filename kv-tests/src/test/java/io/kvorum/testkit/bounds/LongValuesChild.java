@@ -71,11 +71,10 @@ final class LongValuesChild {
 
     List<byte[]> keys =
         IntStream.range(0, KEYS).mapToObj(i -> Codec.utf8().encode("k" + name(i))).toList();
-    kv.transact(
-        tx -> {
-          KeyPages.forEach(tx, keys, (entry, i) -> assertThat(entry).isNotNull());
-          return true;
-        });
+    kv.transact(tx -> {
+      KeyPages.forEach(tx, keys, (entry, i) -> assertThat(entry).isNotNull());
+      return true;
+    });
 
     assertThat(Schemas.of(kv).list()).hasSize(1);
 

@@ -150,12 +150,11 @@ final class ResidentMemoryChild {
     int rewritten = random.nextInt(rows);
     kv.put(key(rewritten), row(rewritten));
     int read = random.nextInt(rows);
-    kv.transact(
-        tx -> {
-          verify(read, tx.get(key(read)));
-          tx.put(("note/" + note).getBytes(UTF_8), new byte[1]);
-          return true;
-        });
+    kv.transact(tx -> {
+      verify(read, tx.get(key(read)));
+      tx.put(("note/" + note).getBytes(UTF_8), new byte[1]);
+      return true;
+    });
   }
 
   private static void get(ReplicatedKv kv, int i) {

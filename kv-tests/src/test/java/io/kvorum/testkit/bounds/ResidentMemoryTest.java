@@ -76,7 +76,7 @@ final class ResidentMemoryTest {
       runRounds(cluster, List.of(killed, "n4"), FEW_ROUNDS);
 
       assertThat(cluster.process("n4").ask("VERIFY", LIMIT)).isEqualTo(rows + " " + notes);
-      var unused = cluster.awaitSameHash();
+      var _ = cluster.awaitSameHash();
       measure(cluster, cluster.ids());
       assertThat(grown).isLessThanOrEqualTo(MOST_BUDGETS);
     }
@@ -101,7 +101,7 @@ final class ResidentMemoryTest {
       cachedRows = Integer.parseInt(node.ask("CACHE", LIMIT)) / MEAN_ROW_BYTES;
       rows = Integer.parseInt(node.ask("FILL 0 " + 2 * cachedRows, LIMIT));
       for (int turn = 0; turn < TURNS; turn++) {
-        var unused = node.ask("ROUND " + turn * KINDS + " " + rows + " " + cachedRows, LIMIT);
+        var _ = node.ask("ROUND " + turn * KINDS + " " + rows + " " + cachedRows, LIMIT);
       }
       assertThat(peakMib(node, allocator)).isLessThanOrEqualTo(256 + (long) (budgets * 1024) + 256);
     }

@@ -66,14 +66,14 @@ final class GroupsReplica {
 
   private static String host(KvNode node, String members) {
     for (String group : GROUPS) {
-      var unused = node.groups().add(group, members);
+      var _ = node.groups().add(group, members);
     }
     return "";
   }
 
   private static String route(KvNode node, String[] words) {
     for (KvGroup group : node.groups().all().values()) {
-      var unused = group.awaitLeader(millis(words[0]));
+      var _ = group.awaitLeader(millis(words[0]));
     }
     Routes routes = Routes.all(GROUPS.get(0));
     for (int i = 1; i < GROUPS.size(); i++) {
@@ -87,10 +87,9 @@ final class GroupsReplica {
     Collection<KvGroup> groups = node.groups().all().values();
     Stream.concat(node.failure().stream(), groups.stream().flatMap(one -> one.failure().stream()))
         .findFirst()
-        .ifPresent(
-            why -> {
-              throw new IllegalStateException("a group has stopped: " + why, why);
-            });
+        .ifPresent(why -> {
+          throw new IllegalStateException("a group has stopped: " + why, why);
+        });
     return Stream.concat(Stream.of(node.leader()), groups.stream().map(KvGroup::leader))
         .map(leader -> leader.orElse(NONE))
         .collect(Collectors.joining(" "));

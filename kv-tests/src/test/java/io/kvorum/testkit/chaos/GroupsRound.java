@@ -63,7 +63,7 @@ final class GroupsRound implements AutoCloseable {
   void begin() {
     cluster.awaitEveryLog();
     for (String id : cluster.ids()) {
-      String unused = cluster.process(id).ask("HOST", CALM);
+      var _ = cluster.process(id).ask("HOST", CALM);
     }
     String borders = " " + Transfers.accounts().get(4) + " " + LISTS.get(2);
     moves.begin(
@@ -147,7 +147,7 @@ final class GroupsRound implements AutoCloseable {
     List<String> accounts = Transfers.accounts();
     for (int i = 0; i < accounts.size(); i += 2) {
       String nothing = accounts.get(i) + " " + accounts.get(i + 1) + " 0";
-      String unused = replicas.ask("PAY", nothing);
+      var _ = replicas.ask("PAY", nothing);
     }
     return last.append(lists(replicas), new LinkedHashSet<>(LISTS)) == Outcome.OK;
   }

@@ -46,10 +46,10 @@ final class Moves implements Client {
     String range = keys.get(first) + " " + keys.get(end);
     NavigableMap<String, String> now = holders(replicas.ask("MOVE", group + " " + range));
     if (!now.equals(holders)) {
-      int unused = moved.incrementAndGet();
+      var _ = moved.incrementAndGet();
     }
     if (now.size() < holders.size()) {
-      int unused = merged.incrementAndGet();
+      var _ = merged.incrementAndGet();
     }
     holders = now;
     return false;
@@ -68,7 +68,7 @@ final class Moves implements Client {
   void committed(Collection<String> written) {
     NavigableMap<String, String> now = holders;
     if (written.stream().map(key -> now.floorEntry(key).getValue()).distinct().count() > 1) {
-      int unused = spread.incrementAndGet();
+      var _ = spread.incrementAndGet();
     }
   }
 

@@ -110,13 +110,13 @@ class PartitionedGroupTest {
     switch (kind % 5) {
       case 0 -> {
         hosts.isolate(leader);
-        String unused = cluster.awaitLeaderAmong(cluster.others(leader));
+        var _ = cluster.awaitLeaderAmong(cluster.others(leader));
       }
       case 1 -> hosts.isolate(somebody);
       case 2 -> {
         // Its heartbeats are lost, it hears the others well.
         cluster.others(leader).forEach(other -> hosts.cut(leader, other));
-        String unused = cluster.awaitLeaderAmong(cluster.others(leader));
+        var _ = cluster.awaitLeaderAmong(cluster.others(leader));
       }
       case 3 -> // It hears nobody, they go on hearing it.
           cluster.others(leader).forEach(other -> hosts.cut(other, leader));

@@ -53,20 +53,17 @@ final class AbandonedReplicaTest {
       groups.retire("a", PATIENCE);
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  cluster.running().stream()
-                      .allMatch(node -> !node.groups().all().containsKey("a")));
+          .until(() ->
+              cluster.running().stream().allMatch(node -> !node.groups().all().containsKey("a")));
 
       KvNode back = cluster.start("n3");
       await().atMost(PATIENCE).until(() -> back.ready().isYes());
       assertThat(back.groups().all()).containsOnlyKeys("b");
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(cluster.directory("n3").resolve("outdated"))
-                      .isDirectoryContaining("glob:**/a-*"));
+          .untilAsserted(() ->
+              assertThat(cluster.directory("n3").resolve("outdated"))
+                  .isDirectoryContaining("glob:**/a-*"));
     }
   }
 }

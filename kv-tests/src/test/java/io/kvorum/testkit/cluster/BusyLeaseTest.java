@@ -113,7 +113,7 @@ class BusyLeaseTest {
         refused.incrementAndGet();
       }
       if (!writes.isEmpty()) {
-        Object unused = writes.get(0).handle((commit, error) -> "").join();
+        Object _ = writes.get(0).handle((commit, error) -> "").join();
       }
     }
   }
@@ -177,7 +177,7 @@ class BusyLeaseTest {
         assertThat(node.lostLeases()).containsEntry("not_renewed", 1L);
         assertThat(waiting).isNotDone();
 
-        var unused = cluster.start("n2");
+        var _ = cluster.start("n2");
         assertThat(waiting.join().token()).isGreaterThan(lock.token());
         try (var entry = patiently(() -> node.kv().openCursor(prefix("services/")))) {
           assertThat(entry.next()).isTrue();
@@ -199,7 +199,7 @@ class BusyLeaseTest {
       }
       for (KvNode node : cluster.running()) {
         for (KvGroup group : node.groups().all().values()) {
-          var unused = group.awaitLeader(PATIENCE);
+          var _ = group.awaitLeader(PATIENCE);
         }
       }
       cluster.awaitLeader().groups().route(Routes.all("a"));
@@ -220,7 +220,7 @@ class BusyLeaseTest {
         cluster.node("n3").groups().move(KeyRange.all(), "b", PATIENCE);
         awaitAttached(kv, 4);
 
-        var unused = services.guardedBy(lock).put("job", "running");
+        var _ = services.guardedBy(lock).put("job", "running");
         assertThat(waiting).isNotDone();
         lock.close();
         assertThat(waiting.join().token()).isGreaterThan(lock.token());
@@ -234,15 +234,14 @@ class BusyLeaseTest {
   private static void awaitAttached(ReplicatedKv kv, int keys) {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              List<Long> expiries = new ArrayList<>();
-              try (var cursor = kv.openCursor(KeyRange.all())) {
-                while (cursor.next()) {
-                  expiries.add(cursor.expireAt());
-                }
-              }
-              assertThat(expiries).hasSize(keys).containsOnly(0L);
-            });
+        .untilAsserted(() -> {
+          List<Long> expiries = new ArrayList<>();
+          try (var cursor = kv.openCursor(KeyRange.all())) {
+            while (cursor.next()) {
+              expiries.add(cursor.expireAt());
+            }
+          }
+          assertThat(expiries).hasSize(keys).containsOnly(0L);
+        });
   }
 }

@@ -157,10 +157,9 @@ final class CaughtUpTest {
     node(2).awaitLeader(PATIENCE);
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> node(2).removeMember("n1", Duration.ofSeconds(1)))
-                    .hasMessageContaining(LACKS));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> node(2).removeMember("n1", Duration.ofSeconds(1)))
+                .hasMessageContaining(LACKS));
   }
 
   @Test
@@ -192,20 +191,17 @@ final class CaughtUpTest {
     }
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> node(1).removeMember("n3", Duration.ofSeconds(1)))
-                    .hasMessageContainingAll("the keys \"large\"", "on an empty directory"));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> node(1).removeMember("n3", Duration.ofSeconds(1)))
+                .hasMessageContainingAll("the keys \"large\"", "on an empty directory"));
     nodes.put(4, described(4).seeds(address(1)).start()); // a successor changes nothing about that
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(node(1).members().values())
-                    .anyMatch(
-                        member ->
-                            member.role() != GroupMember.Role.VOTER
-                                && member.trouble().orElse("").contains("the keys \"large\"")));
+        .untilAsserted(() ->
+            assertThat(node(1).members().values())
+                .anyMatch(member ->
+                    member.role() != GroupMember.Role.VOTER
+                        && member.trouble().orElse("").contains("the keys \"large\"")));
     startEmptyAndRemoveThird();
     await()
         .atMost(PATIENCE)
@@ -270,7 +266,7 @@ final class CaughtUpTest {
 
   private void host(String name, int... ids) {
     for (int n : ids) {
-      KvGroup unused = node(n).groups().add(name, members(ids));
+      var _ = node(n).groups().add(name, members(ids));
     }
     awaitReady();
   }
@@ -284,20 +280,17 @@ final class CaughtUpTest {
     await()
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(20))
-        .untilAsserted(
-            () ->
-                assertThat(nodes.values()).extracting(KvNode::ready).allMatch(HealthAnswer::isYes));
+        .untilAsserted(() ->
+            assertThat(nodes.values()).extracting(KvNode::ready).allMatch(HealthAnswer::isYes));
   }
 
   private void awaitLacking(int asked, String id) {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(node(asked).members().values())
-                    .anyMatch(
-                        member ->
-                            member.id().equals(id) && member.trouble().orElse("").contains(LACKS)));
+        .untilAsserted(() ->
+            assertThat(node(asked).members().values())
+                .anyMatch(member ->
+                    member.id().equals(id) && member.trouble().orElse("").contains(LACKS)));
   }
 
   /* Until a group has raised its feature level, the bytes go through its log. */
@@ -305,11 +298,10 @@ final class CaughtUpTest {
     int before = parts(1).size();
     await()
         .atMost(PATIENCE)
-        .until(
-            () -> {
-              kv.putStream(KEY, value.stream());
-              return parts(1).size() == before + 2;
-            });
+        .until(() -> {
+          kv.putStream(KEY, value.stream());
+          return parts(1).size() == before + 2;
+        });
   }
 
   private static void expect(ReplicatedKv kv, GeneratedValue value) throws IOException {

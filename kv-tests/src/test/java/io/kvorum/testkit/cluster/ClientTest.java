@@ -284,7 +284,7 @@ class ClientTest {
     String address = addresses(1).get(0);
     KvNode node = found(replica("n1", address).retention(Duration.ofSeconds(4)));
     for (String group : List.of("a", "b")) {
-      var unused = node.groups().add(group, "n1=" + address).awaitLeader(PATIENCE);
+      var _ = node.groups().add(group, "n1=" + address).awaitLeader(PATIENCE);
     }
     node.groups().route(Routes.all("a"));
     byte[] beside = "z".getBytes(UTF_8);
@@ -299,12 +299,11 @@ class ClientTest {
         long passed = kv.put(beside, KEY).timestamp();
         await()
             .atMost(PATIENCE)
-            .untilAsserted(
-                () -> {
-                  kv.put(beside, KEY);
-                  assertThatThrownBy(() -> kv.get(beside, ReadOptions.at(passed)))
-                      .isInstanceOf(ReadTimestampCompactedException.class);
-                });
+            .untilAsserted(() -> {
+              kv.put(beside, KEY);
+              assertThatThrownBy(() -> kv.get(beside, ReadOptions.at(passed)))
+                  .isInstanceOf(ReadTimestampCompactedException.class);
+            });
       }
       node.groups().move(KeyRange.only(KEY), "b", PATIENCE);
       seePuts(stores, signals);
@@ -350,7 +349,7 @@ class ClientTest {
   @Test
   void cursorsThatAreNeverClosedKeepNoOtherOut() {
     String address = addresses(1).get(0);
-    KvNode unused = found(replica("n1", address));
+    var _ = found(replica("n1", address));
     try (KvorumClient client = client(address)) {
       fill(client.kv(), "old");
       List<MvccCursor> forgotten = Stream.generate(() -> cursor(client.kv())).limit(70).toList();
@@ -387,11 +386,10 @@ class ClientTest {
     await()
         .atMost(PATIENCE)
         .ignoreException(UnavailableException.class)
-        .until(
-            () -> {
-              node.transferLeadership(node.id(), Duration.ofSeconds(10));
-              return client.ready().reason().equals("the leader " + node.id() + " answers");
-            });
+        .until(() -> {
+          node.transferLeadership(node.id(), Duration.ofSeconds(10));
+          return client.ready().reason().equals("the leader " + node.id() + " answers");
+        });
   }
 
   /** The first address of the name is that of a member that has stopped. */
@@ -402,7 +400,7 @@ class ClientTest {
     int port = FreePorts.choose(1).get(0);
     found(replica("gone", "127.0.0.2:" + port)).close();
     KvNode node = found(replica("n1", "127.0.0.1:" + port));
-    var unused = node.groups().add("a", "n1=127.0.0.1:" + port).awaitLeader(PATIENCE);
+    var _ = node.groups().add("a", "n1=127.0.0.1:" + port).awaitLeader(PATIENCE);
     node.groups().route(Routes.all("a"));
 
     Path hosts =

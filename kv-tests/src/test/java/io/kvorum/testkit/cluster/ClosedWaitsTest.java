@@ -147,16 +147,15 @@ class ClosedWaitsTest {
   private static CompletableFuture<String> begin(Call call) {
     CompletableFuture<String> end = new CompletableFuture<>();
     Thread caller =
-        new Thread(
-            () -> {
-              try {
-                call.run();
-                end.complete("");
-              } catch (Exception e) {
-                boolean isOurs = e instanceof KvException || e.getCause() instanceof KvException;
-                end.complete(isOurs || e instanceof IllegalStateException ? "" : e.toString());
-              }
-            });
+        new Thread(() -> {
+          try {
+            call.run();
+            end.complete("");
+          } catch (Exception e) {
+            boolean isOurs = e instanceof KvException || e.getCause() instanceof KvException;
+            end.complete(isOurs || e instanceof IllegalStateException ? "" : e.toString());
+          }
+        });
     caller.setDaemon(true);
     caller.start();
     return end;

@@ -136,12 +136,11 @@ final class ContentionTest {
               for (int call = 0; call < calls; call++) {
                 long from = random.nextInt(count);
                 long to = (from + 1 + random.nextInt(count - 1)) % count;
-                long unused =
-                    kv.transact(
-                        tx -> {
-                          runs.incrementAndGet();
-                          return transfer(accounts.in(tx), from, to, millis);
-                        });
+                long _ =
+                    kv.transact(tx -> {
+                      runs.incrementAndGet();
+                      return transfer(accounts.in(tx), from, to, millis);
+                    });
               }
             })
         .join();
@@ -165,12 +164,11 @@ final class ContentionTest {
               ReplicatedKv kv = stores.get(caller % stores.size());
               long from = runs.get() % 6;
               long to = (from + 1 + caller % 5) % 6;
-              long unused =
-                  kv.transact(
-                      tx -> {
-                        runs.incrementAndGet();
-                        return transfer(accounts(kv, "bank").in(tx), from, to, millis);
-                      });
+              long _ =
+                  kv.transact(tx -> {
+                    runs.incrementAndGet();
+                    return transfer(accounts(kv, "bank").in(tx), from, to, millis);
+                  });
               commits.incrementAndGet();
             });
     callers(
@@ -228,21 +226,19 @@ final class ContentionTest {
                 long warehouse = terminal % 4;
                 long district = 10 * warehouse + random.nextInt(10);
                 boolean pays = random.nextBoolean();
-                long unused =
-                    kv.transact(
-                        tx -> {
-                          runs.incrementAndGet();
-                          if (pays) {
-                            accounts(kv, "warehouses").in(tx).merge(warehouse, 1L, Long::sum);
-                          } else {
-                            Long unusedTax = accounts(kv, "warehouses").in(tx).get(warehouse);
-                          }
-                          long order =
-                              accounts(kv, "districts").in(tx).merge(district, 1L, Long::sum);
-                          LockSupport.parkNanos(200_000);
-                          accounts(kv, "orders" + district).in(tx).put(order, 0L);
-                          return order;
-                        });
+                long _ =
+                    kv.transact(tx -> {
+                      runs.incrementAndGet();
+                      if (pays) {
+                        accounts(kv, "warehouses").in(tx).merge(warehouse, 1L, Long::sum);
+                      } else {
+                        Long unusedTax = accounts(kv, "warehouses").in(tx).get(warehouse);
+                      }
+                      long order = accounts(kv, "districts").in(tx).merge(district, 1L, Long::sum);
+                      LockSupport.parkNanos(200_000);
+                      accounts(kv, "orders" + district).in(tx).put(order, 0L);
+                      return order;
+                    });
               }
             })
         .join();
@@ -267,7 +263,7 @@ final class ContentionTest {
             caller -> {
               ReplicatedKv kv = stores.get(caller % stores.size());
               while (left.getAndDecrement() > 0) {
-                long unused = kv.transact(tx -> increment(kv, tx, 0));
+                long _ = kv.transact(tx -> increment(kv, tx, 0));
                 counts.incrementAndGet(caller % stores.size());
               }
             })
@@ -288,14 +284,14 @@ final class ContentionTest {
           untilOver(
               callers,
               caller -> {
-                long unused = leader.transact(tx -> increment(leader, tx, millis));
+                long _ = leader.transact(tx -> increment(leader, tx, millis));
                 commits.incrementAndGet();
               });
       awaitMore(commits, 40);
 
       ReplicatedKv hasty = client.kv().withTimeout(Duration.ofMillis(timeout));
       for (int call = 0; call < 20; call++) {
-        long unused = hasty.transact(tx -> increment(hasty, tx, millis));
+        long _ = hasty.transact(tx -> increment(hasty, tx, millis));
       }
       over.set(true);
       load.join();
@@ -313,7 +309,7 @@ final class ContentionTest {
             8,
             caller -> {
               ReplicatedKv kv = stores.get(1 + caller % 2);
-              long unused = kv.transact(tx -> increment(kv, tx, 20));
+              long _ = kv.transact(tx -> increment(kv, tx, 20));
               commits.incrementAndGet();
             });
     await().until(() -> commits.get() > 30);
@@ -323,12 +319,11 @@ final class ContentionTest {
       assertThat(writer).as("runs of a writer").hasValueLessThanOrEqualTo(3);
       AtomicInteger reader = new AtomicInteger();
       unused =
-          kv.transact(
-              tx -> {
-                long found = accounts(kv, "hot").in(tx).getOrDefault(0L, 0L);
-                LockSupport.parkNanos(100_000_000);
-                return found + reader.incrementAndGet();
-              });
+          kv.transact(tx -> {
+            long found = accounts(kv, "hot").in(tx).getOrDefault(0L, 0L);
+            LockSupport.parkNanos(100_000_000);
+            return found + reader.incrementAndGet();
+          });
       assertThat(reader).as("runs of a reader").hasValueLessThanOrEqualTo(2);
     }
     over.set(true);
@@ -341,24 +336,22 @@ final class ContentionTest {
     Counter fees = kv.counter("fees");
     AtomicInteger losersRuns = new AtomicInteger();
     CompletableFuture<Long> loser =
-        kv.transactAsync(
-            tx -> {
-              fees.add(tx, 1);
-              if (losersRuns.incrementAndGet() <= 2) {
-                callers(1, i -> accounts(kv, "hot").put(0L, 7L)).join();
-              }
-              return increment(kv, tx, 1_500);
-            });
+        kv.transactAsync(tx -> {
+          fees.add(tx, 1);
+          if (losersRuns.incrementAndGet() <= 2) {
+            callers(1, i -> accounts(kv, "hot").put(0L, 7L)).join();
+          }
+          return increment(kv, tx, 1_500);
+        });
     AtomicInteger runs = new AtomicInteger();
     int commits = 0;
     for (; !loser.isDone(); commits++) {
-      int unused =
-          kv.transact(
-              tx -> {
-                fees.add(tx, 1);
-                LockSupport.parkNanos(50_000_000);
-                return runs.incrementAndGet();
-              });
+      int _ =
+          kv.transact(tx -> {
+            fees.add(tx, 1);
+            LockSupport.parkNanos(50_000_000);
+            return runs.incrementAndGet();
+          });
     }
 
     assertThat(losersRuns).hasValue(3);
@@ -374,22 +367,21 @@ final class ContentionTest {
         untilOver(
             8,
             caller -> {
-              long unused = stores.get(caller % 3).counter("hits").increment();
+              var _ = stores.get(caller % 3).counter("hits").increment();
               increments.incrementAndGet();
             });
     await().until(() -> increments.get() > 20);
     for (ReplicatedKv kv : stores) {
       AtomicInteger runs = new AtomicInteger();
-      long unused =
-          kv.transact(
-              tx -> {
-                assertThat(runs.incrementAndGet()).isLessThanOrEqualTo(12);
-                long hits = kv.counter("hits").get(tx);
-                LockSupport.parkNanos(10_000_000);
-                kv.counter("hits").add(tx, -hits);
-                kv.counter("total").add(tx, hits);
-                return hits;
-              });
+      long _ =
+          kv.transact(tx -> {
+            assertThat(runs.incrementAndGet()).isLessThanOrEqualTo(12);
+            long hits = kv.counter("hits").get(tx);
+            LockSupport.parkNanos(10_000_000);
+            kv.counter("hits").add(tx, -hits);
+            kv.counter("total").add(tx, hits);
+            return hits;
+          });
     }
     over.set(true);
     load.join();
@@ -408,13 +400,13 @@ final class ContentionTest {
           untilOver(
               20,
               caller -> {
-                long unused = kv.transact(tx -> increment(kv, tx, over.get() ? 0 : 150));
+                long _ = kv.transact(tx -> increment(kv, tx, over.get() ? 0 : 150));
                 batch.incrementAndGet();
               }));
       int before = batch.get();
       await().atMost(PATIENCE).until(() -> batch.get() > before + 10);
       for (int call = 0; call < 5; call++) {
-        long unused =
+        long _ =
             kv.withTimeout(Duration.ofSeconds(timeoutSeconds))
                 .transact(tx -> increment(kv, tx, 50));
       }
@@ -440,7 +432,7 @@ final class ContentionTest {
               caller -> {
                 LockSupport.parkNanos(caller * 10_000_000L);
                 try {
-                  long unused = kv.transact(body);
+                  var _ = kv.transact(body);
                   commits.incrementAndGet();
                 } catch (OverloadedException e) {
                   assertThat(e).hasMessageContainingAll("hot/", "maxInFlight");

@@ -16,7 +16,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
@@ -83,7 +82,7 @@ final class DiagnosisTest {
   /* All keys from "k" on, so also those of locks, lie in the group g, of which n1 has no replica. */
   private static void spread(LocalCluster cluster) {
     String members = "n2=" + cluster.address("n2") + ",n3=" + cluster.address("n3");
-    KvGroup unused = cluster.node("n2").groups().add("g", members);
+    var _ = cluster.node("n2").groups().add("g", members);
     String unusedToo = cluster.node("n3").groups().add("g", members).awaitLeader(PATIENCE);
     KvGroups groups = cluster.node("n2").groups();
     groups.route(Routes.all(KvGroups.FIRST));
@@ -144,7 +143,7 @@ final class DiagnosisTest {
       KvNode waiting = cluster.node("n1");
       try (Lease holder = Lease.open(cluster.node("n2").kv(), PATIENCE);
           Lease waiter = Lease.open(waiting.kv(), PATIENCE)) {
-        HeldLock unused = holder.lead("election", "n2", PATIENCE);
+        var _ = holder.lead("election", "n2", PATIENCE);
         CompletableFuture<?> unusedToo =
             CompletableFuture.runAsync(
                 () -> waiter.lead("election", "n1", Duration.ofHours(1)),
@@ -189,13 +188,12 @@ final class DiagnosisTest {
             while (!isOver.get()) {
               client
                   .kv()
-                  .transact(
-                      tx -> {
-                        byte[] before = tx.get(bytes("stock/7"));
-                        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-                        tx.put(bytes("stock/7"), bytes("1"));
-                        return before;
-                      });
+                  .transact(tx -> {
+                    byte[] before = tx.get(bytes("stock/7"));
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+                    tx.put(bytes("stock/7"), bytes("1"));
+                    return before;
+                  });
             }
           };
       List<Thread> threads = Stream.generate(() -> new Thread(load)).limit(4).toList();

@@ -83,10 +83,9 @@ final class DivergedReplicaTest {
       KvNode n1 = cluster.node("n1");
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  n1.featureLevel() == FeatureLevel.NEWEST
-                      && cluster.running().stream().allMatch(node -> node.ready().isYes()));
+          .until(() ->
+              n1.featureLevel() == FeatureLevel.NEWEST
+                  && cluster.running().stream().allMatch(node -> node.ready().isYes()));
       n1.kv().put(KEY, RIGHT);
       cluster.awaitConverged();
       cluster.stop("n3");
@@ -208,12 +207,10 @@ final class DivergedReplicaTest {
   private static void awaitChecksums(LocalCluster cluster) {
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                cluster.running().stream()
-                    .allMatch(
-                        node ->
-                            node.featureLevel() == FeatureLevel.NEWEST && node.ready().isYes()));
+        .until(() ->
+            cluster.running().stream()
+                .allMatch(
+                    node -> node.featureLevel() == FeatureLevel.NEWEST && node.ready().isYes()));
   }
 
   /* For longer than a round, in which n1 would stop. */
@@ -221,15 +218,14 @@ final class DivergedReplicaTest {
     await()
         .atMost(PATIENCE)
         .during(Duration.ofSeconds(3))
-        .untilAsserted(
-            () -> {
-              assertThat(cluster.running()).allMatch(node -> node.ready().isYes());
-              assertThat(cluster.node("n1").cluster().diagnose().problems())
-                  .noneMatch(problem -> problem.contains("replace it"))
-                  .first()
-                  .asString()
-                  .contains("different log entries", pairs, "copy their data directories");
-            });
+        .untilAsserted(() -> {
+          assertThat(cluster.running()).allMatch(node -> node.ready().isYes());
+          assertThat(cluster.node("n1").cluster().diagnose().problems())
+              .noneMatch(problem -> problem.contains("replace it"))
+              .first()
+              .asString()
+              .contains("different log entries", pairs, "copy their data directories");
+        });
   }
 
   private KvNode seeded(String id, int port, int seed) {
@@ -274,10 +270,9 @@ final class DivergedReplicaTest {
       KvGroup sound = replicas.get(0);
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  sound.featureLevel() == FeatureLevel.NEWEST
-                      && replicas.stream().allMatch(each -> each.ready().isYes()));
+          .until(() ->
+              sound.featureLevel() == FeatureLevel.NEWEST
+                  && replicas.stream().allMatch(each -> each.ready().isYes()));
       sound.kv().put(KEY, RIGHT);
       assertThat(replicas.get(2).kv().get(KEY)).isEqualTo(RIGHT);
       cluster.stop("n3");
@@ -288,11 +283,10 @@ final class DivergedReplicaTest {
       await()
           .atMost(PATIENCE)
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () -> {
-                sound.kv().put(KEY, RIGHT);
-                return diverged.failure().isPresent();
-              });
+          .until(() -> {
+            sound.kv().put(KEY, RIGHT);
+            return diverged.failure().isPresent();
+          });
       assertThat(diverged.failure().orElseThrow()).hasMessageContainingAll(FINDING, dir.toString());
       assertThat(cluster.node("n3").kv().get(KEY)).isNull();
       assertThat(cluster.restart("n3").groups().get("a").failure().orElseThrow())

@@ -102,11 +102,10 @@ class EventLoopsTest {
       await()
           .atMost(PATIENCE)
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () -> {
-                assertThat(kv.get(A)).isEqualTo(A);
-                return returned.ready().isYes();
-              });
+          .until(() -> {
+            assertThat(kv.get(A)).isEqualTo(A);
+            return returned.ready().isYes();
+          });
 
       assertThat(returned.kv().get(A)).isEqualTo(A);
       assertThat(installs).hasPositiveValue();

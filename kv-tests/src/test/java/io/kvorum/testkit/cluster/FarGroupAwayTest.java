@@ -63,7 +63,7 @@ final class FarGroupAwayTest {
     cluster = LocalCluster.start(folder, 3);
     String[] members = cluster.group().split(",", -1);
     for (int i : List.of(0, 2)) {
-      var unused =
+      var _ =
           cluster
               .node("n" + (i + 1))
               .groups()

@@ -88,9 +88,9 @@ final class FarGroupLeadersTest {
   private static ReplicatedKv routed(LocalCluster cluster) {
     String members = cluster.group().substring(cluster.group().indexOf(",n2=") + 1);
     for (String node : List.of("n2", "n3", "n4")) {
-      var unused = cluster.node(node).groups().add(GROUP, members);
+      var _ = cluster.node(node).groups().add(GROUP, members);
     }
-    var unused = group(cluster).awaitLeader(PATIENCE);
+    var _ = group(cluster).awaitLeader(PATIENCE);
     cluster.awaitLeader().groups().route(Routes.all(GROUP));
     return cluster.node("n1").groups().sharded();
   }
@@ -102,14 +102,12 @@ final class FarGroupLeadersTest {
       byte[] value = Long.toString(number).getBytes(UTF_8);
       long ts =
           number % 3 == 0
-              ? timed(
-                  () ->
-                      kv.transact(
-                          tx -> {
-                            assertThat(tx.get(key)).isEqualTo(text(acknowledged.get(name)));
-                            tx.put(key, value);
-                            return 0L;
-                          }))
+              ? timed(() ->
+                  kv.transact(tx -> {
+                    assertThat(tx.get(key)).isEqualTo(text(acknowledged.get(name)));
+                    tx.put(key, value);
+                    return 0L;
+                  }))
               : timed(() -> kv.write(List.of(Mutation.put(key, value)))).timestamp();
       acknowledged.put(name, number);
       ReadOptions options = ts == 0 ? ReadOptions.linearizable() : ReadOptions.atLeast(ts);
@@ -124,7 +122,7 @@ final class FarGroupLeadersTest {
   private <T> T timed(Supplier<T> call) {
     long begin = System.nanoTime();
     T result = call.get();
-    long unused = slowest.accumulateAndGet(System.nanoTime() - begin, Math::max);
+    long _ = slowest.accumulateAndGet(System.nanoTime() - begin, Math::max);
     return result;
   }
 
@@ -152,15 +150,12 @@ final class FarGroupLeadersTest {
     Map<String, Long> before = Map.copyOf(acknowledged);
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                writers.stream().anyMatch(CompletableFuture::isDone)
-                    || acknowledged.entrySet().stream()
-                        .allMatch(
-                            now ->
-                                now.getValue()
-                                    >= Objects.requireNonNull(before.get(now.getKey()))
-                                        + PROGRESS));
+        .until(() ->
+            writers.stream().anyMatch(CompletableFuture::isDone)
+                || acknowledged.entrySet().stream()
+                    .allMatch(now ->
+                        now.getValue()
+                            >= Objects.requireNonNull(before.get(now.getKey())) + PROGRESS));
   }
 
   private static Map<String, Long> content(ReplicatedKv kv) {

@@ -3,7 +3,6 @@ package io.kvorum.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
@@ -37,13 +36,12 @@ class FollowerTransactionTest {
       long waited = 0;
       for (int round = 0; round < 10; round++) {
         for (int i = 0; i < 100; i++) {
-          Commit unused = leader.kv().put(key, key);
+          var _ = leader.kv().put(key, key);
         }
-        follower.transact(
-            tx -> {
-              tx.put(key, key);
-              return null;
-            });
+        follower.transact(tx -> {
+          tx.put(key, key);
+          return null;
+        });
         long committedAt = System.nanoTime();
         waited += follower.<Long>transact(tx -> System.nanoTime()) - committedAt;
       }
@@ -58,17 +56,16 @@ class FollowerTransactionTest {
       ReplicatedKv follower = cluster.node(leader.id().equals("n1") ? "n2" : "n1").kv();
       for (int i = 0; i < 50; i++) {
         byte[] key = {1, (byte) i};
-        Commit unused = leader.kv().put(key, key);
+        var _ = leader.kv().put(key, key);
 
         byte[] read =
-            follower.transact(
-                tx -> {
-                  byte[] value = tx.get(key);
-                  if (value == null && key[1] % 2 == 0) {
-                    throw new AssertionError("an acknowledged write is missing");
-                  }
-                  return value;
-                });
+            follower.transact(tx -> {
+              byte[] value = tx.get(key);
+              if (value == null && key[1] % 2 == 0) {
+                throw new AssertionError("an acknowledged write is missing");
+              }
+              return value;
+            });
 
         assertThat(read).isEqualTo(key);
       }

@@ -137,15 +137,14 @@ class FoundingTest {
     KvNode learner = ready(node(0), node(1), node(2), node(3)).get(3);
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                learner
-                    .cluster()
-                    .status()
-                    .groups()
-                    .get(0)
-                    .voters()
-                    .equals(List.of("kv-0", "kv-1", "kv-2")));
+        .until(() ->
+            learner
+                .cluster()
+                .status()
+                .groups()
+                .get(0)
+                .voters()
+                .equals(List.of("kv-0", "kv-1", "kv-2")));
     learner.kv().put(KEY, KEY);
     assertThat(learner.kv().get(KEY)).isEqualTo(KEY);
     closeAll();

@@ -61,7 +61,7 @@ final class GroupMembersTest {
             .collect(Collectors.joining(","));
     for (String id : List.of("n1", "n2", "n3")) {
       start(id, described(id).group(members));
-      KvGroup unused = nodes.get(id).groups().add(ORDERS, members);
+      var _ = nodes.get(id).groups().add(ORDERS, members);
     }
     nodes.get("n1").awaitLeader(PATIENCE);
     orders("n1").awaitLeader(PATIENCE);
@@ -99,12 +99,11 @@ final class GroupMembersTest {
   private void awaitVoters(String asked, String... ids) {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(orders(asked).members().values())
-                    .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
-                    .extracting(GroupMember::id)
-                    .containsExactly(ids));
+        .untilAsserted(() ->
+            assertThat(orders(asked).members().values())
+                .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
+                .extracting(GroupMember::id)
+                .containsExactly(ids));
   }
 
   @Test
@@ -171,7 +170,7 @@ final class GroupMembersTest {
       await().atMost(PATIENCE).until(() -> kept.reached().compareTo(last.position()) >= 0);
     }
     KvNode.Builder alone = KvNode.builder().dataDir(folder.resolve("restored"));
-    var unused = alone.restore(backups);
+    var _ = alone.restore(backups);
     try (KvNode restored = alone.start()) {
       assertThat(restored.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo("later".getBytes(UTF_8));
     }

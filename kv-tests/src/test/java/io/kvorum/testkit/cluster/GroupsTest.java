@@ -78,9 +78,8 @@ final class GroupsTest {
       // Routes need the feature level, which rises only while all replicas run.
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  hosts.stream().allMatch(node -> node.groups().get("orders").featureLevel() > 1));
+          .until(() ->
+              hosts.stream().allMatch(node -> node.groups().get("orders").featureLevel() > 1));
       hosts.forEach(node -> node.groups().remove("orders", false));
       hosts.subList(0, 2).forEach(node -> node.groups().add("orders", members));
 
@@ -131,11 +130,10 @@ final class GroupsTest {
       byte[] large = new byte[900_000];
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                whole.kv().put(KEY, large); // until the store needs another file
-                return broken.failure().isPresent();
-              });
+          .until(() -> {
+            whole.kv().put(KEY, large); // until the store needs another file
+            return broken.failure().isPresent();
+          });
       assertThatThrownBy(() -> broken.kv().get(KEY)).isInstanceOf(StoreFailedException.class);
       assertThat(node.failure()).isEmpty();
       node.kv().put(KEY, bytes("first"));
@@ -241,7 +239,7 @@ final class GroupsTest {
 
   private static void host(LocalCluster cluster, String name) {
     for (KvNode node : cluster.running()) {
-      KvGroup unused = node.groups().add(name, cluster.group());
+      var _ = node.groups().add(name, cluster.group());
     }
   }
 

@@ -37,7 +37,7 @@ class GrownGroupElectionTest {
         await().atMost(PATIENCE).until(() -> n2.ready().isYes());
       }
       // Its log is the longer one now, so no other replica can win.
-      var unused = n1.kv().putAsync(KEY, KEY);
+      var _ = n1.kv().putAsync(KEY, KEY);
       await().atMost(PATIENCE).until(() -> n1.leader().isEmpty());
 
       try (KvNode n2 = second.start()) {

@@ -56,10 +56,9 @@ class HealthTest {
           .atMost(Duration.ofSeconds(30))
           .until(() -> cluster.running().stream().allMatch(node -> node.ready().isYes()));
       await()
-          .until(
-              () ->
-                  cluster.awaitLeader().statistics().raft().behind().values().stream()
-                      .allMatch(entries -> entries == 0));
+          .until(() ->
+              cluster.awaitLeader().statistics().raft().behind().values().stream()
+                  .allMatch(entries -> entries == 0));
     }
   }
 }

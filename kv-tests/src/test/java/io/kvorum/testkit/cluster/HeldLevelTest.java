@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.simulation.Simulated;
@@ -60,7 +59,7 @@ final class HeldLevelTest {
   void twoOfThreeMembersTakeEachKindOfWriteFromTheStart(int hold) {
     KvNode n1 = start("n1", hold);
     KvNode n2 = start("n2", hold);
-    KvGroup unused = n1.groups().add("a", members(IDS));
+    var _ = n1.groups().add("a", members(IDS));
     byte[] key = "key".getBytes(UTF_8);
     for (ReplicatedKv kv : List.of(n1.kv(), n2.groups().add("a", members(IDS)).kv())) {
       kv.put(key, key, Duration.ofMinutes(1));

@@ -161,10 +161,9 @@ final class HotKeyTest {
             });
     assertThat(results).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
     ReplicatedKv kv = stores(sharded).get(0);
-    commits.forEach(
-        (next, commit) ->
-            assertThat(kv.get(key, ReadOptions.at(commit.timestamp())))
-                .isEqualTo(Codec.int64().encode(next)));
+    commits.forEach((next, commit) ->
+        assertThat(kv.get(key, ReadOptions.at(commit.timestamp())))
+            .isEqualTo(Codec.int64().encode(next)));
     assertThat(commits.values().stream().map(Commit::position).distinct().count())
         .as("entries: without assumed writes no two commits can share one")
         .isLessThan(CALLERS * CALLS);
@@ -312,13 +311,12 @@ final class HotKeyTest {
           stores
               .get(i % stores.size())
               .withTimeout(timeout)
-              .transactAsync(
-                  tx -> {
-                    lateRuns.addAndGet(System.nanoTime() - halfTime > 0 ? 1 : 0);
-                    long offset = increment(tx, key); // first: it takes a sharded run's snapshot
-                    LockSupport.parkNanos(work.toNanos());
-                    return offset;
-                  })
+              .transactAsync(tx -> {
+                lateRuns.addAndGet(System.nanoTime() - halfTime > 0 ? 1 : 0);
+                long offset = increment(tx, key); // first: it takes a sharded run's snapshot
+                LockSupport.parkNanos(work.toNanos());
+                return offset;
+              })
               .handle((done, error) -> Optional.ofNullable(error)));
     }
     List<Throwable> errors = ends.stream().flatMap(end -> end.join().stream()).toList();
@@ -326,10 +324,9 @@ final class HotKeyTest {
     int commits = calls - errors.size();
     assertThat(errors)
         .isNotEmpty()
-        .allSatisfy(
-            error ->
-                assertThat(error instanceof CompletionException ? error.getCause() : error)
-                    .isInstanceOf(WriteConflictException.class));
+        .allSatisfy(error ->
+            assertThat(error instanceof CompletionException ? error.getCause() : error)
+                .isInstanceOf(WriteConflictException.class));
     assertThat(stores.get(0).get(key)).isEqualTo(Codec.int64().encode((long) commits));
     assertThat(lateRuns.get()).as("runs in the second half").isBetween(1, commits);
   }
@@ -344,14 +341,13 @@ final class HotKeyTest {
         () -> {
           while (!over.get()) {
             try {
-              long unused =
+              long _ =
                   kv.withTimeout(Duration.ofSeconds(10))
-                      .transact(
-                          tx -> {
-                            long next = increment(tx, key);
-                            LockSupport.parkNanos(over.get() ? 0 : 150_000_000);
-                            return next;
-                          });
+                      .transact(tx -> {
+                        long next = increment(tx, key);
+                        LockSupport.parkNanos(over.get() ? 0 : 150_000_000);
+                        return next;
+                      });
               commits.incrementAndGet();
             } catch (WriteConflictException overload) {
               // the batch may be refused
@@ -363,7 +359,7 @@ final class HotKeyTest {
     try {
       await().atMost(PATIENCE).until(() -> commits.get() >= 40);
       for (int call = 0; call < 5; call++) {
-        long unused = kv.withTimeout(Duration.ofSeconds(2)).transact(tx -> increment(tx, key));
+        long _ = kv.withTimeout(Duration.ofSeconds(2)).transact(tx -> increment(tx, key));
         commits.incrementAndGet();
       }
     } finally {
@@ -519,24 +515,23 @@ final class HotKeyTest {
         CompletableFuture.runAsync(
             () -> {
               while (!over.get()) {
-                long unused = stores.get((at + 1) % 3).transact(tx -> increment(tx, key));
+                long _ = stores.get((at + 1) % 3).transact(tx -> increment(tx, key));
                 rivals.incrementAndGet();
               }
             },
             threads);
     try {
       await().until(() -> rivals.get() > 0);
-      long unused =
+      long _ =
           stores
               .get(at)
-              .transact(
-                  tx -> {
-                    long before = rivals.get();
-                    for (int i = 0; i < 200 && rivals.get() < before + 2; i++) {
-                      LockSupport.parkNanos(1_000_000);
-                    }
-                    return increment(tx, key);
-                  });
+              .transact(tx -> {
+                long before = rivals.get();
+                for (int i = 0; i < 200 && rivals.get() < before + 2; i++) {
+                  LockSupport.parkNanos(1_000_000);
+                }
+                return increment(tx, key);
+              });
     } finally {
       over.set(true);
     }
@@ -583,20 +578,19 @@ final class HotKeyTest {
     CompletableFuture<Long> hanging =
         stores
             .get(0)
-            .transactAsync(
-                tx -> {
-                  int run = runs.incrementAndGet();
-                  if (run == 1) { // a conflict, so that the second run has a turn
-                    stores.get(1).put(key, Codec.int64().encode(0L));
-                  } else if (run == 2) {
-                    goOn.acquireUninterruptibly();
-                  }
-                  return increment(tx, key);
-                });
+            .transactAsync(tx -> {
+              int run = runs.incrementAndGet();
+              if (run == 1) { // a conflict, so that the second run has a turn
+                stores.get(1).put(key, Codec.int64().encode(0L));
+              } else if (run == 2) {
+                goOn.acquireUninterruptibly();
+              }
+              return increment(tx, key);
+            });
     try {
       await().until(() -> runs.get() == 2);
       for (ReplicatedKv kv : stores) {
-        long unused = kv.transact(tx -> increment(tx, key));
+        long _ = kv.transact(tx -> increment(tx, key));
       }
     } finally {
       goOn.release();

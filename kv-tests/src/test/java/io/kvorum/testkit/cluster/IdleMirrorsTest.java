@@ -83,7 +83,7 @@ class IdleMirrorsTest {
   @Test
   void inAShardedStore() throws InterruptedException {
     for (String group : List.of("a", "b")) {
-      var unused = node.groups().add(group, "n1=" + address).awaitLeader(PATIENCE);
+      var _ = node.groups().add(group, "n1=" + address).awaitLeader(PATIENCE);
     }
     node.groups().route(Routes.all("a"));
     costNoMoreBesideWrites(node.groups().sharded(), client.sharded());

@@ -45,7 +45,7 @@ final class JoinedGroupTest {
     try (LocalCluster cluster = LocalCluster.start(folder, 3, this::holdUp)) {
       String members = "n1=" + cluster.address("n1") + ",n2=" + cluster.address("n2");
       for (String id : new String[] {"n1", "n2"}) {
-        KvGroup unused = cluster.node(id).groups().add(ORDERS, members);
+        var _ = cluster.node(id).groups().add(ORDERS, members);
       }
       cluster.node("n1").groups().get(ORDERS).awaitLeader(PATIENCE);
       cluster.node("n3").groups().route(Routes.all(ORDERS));

@@ -133,15 +133,14 @@ final class LargeValueTest {
   void aStreamThatFailsIsAbortedAtOnce() {
     try (LocalCluster cluster = LocalCluster.start(folder, 3, builder -> impatient(builder, 10))) {
       ReplicatedKv kv = cluster.awaitKv();
-      assertThatThrownBy(
-              () ->
-                  kv.putStream(
-                      KEY,
-                      VALUE.stream(
-                          5 * MIB,
-                          () -> {
-                            throw new IOException("the source is gone");
-                          })))
+      assertThatThrownBy(() ->
+              kv.putStream(
+                  KEY,
+                  VALUE.stream(
+                      5 * MIB,
+                      () -> {
+                        throw new IOException("the source is gone");
+                      })))
           .isInstanceOf(UncheckedIOException.class)
           .hasRootCauseMessage("the source is gone");
       assertThat(kv.openStream(KEY)).isNull();
@@ -173,13 +172,12 @@ final class LargeValueTest {
   void aStreamThatStandsStillForTooLongIsGivenUp() {
     try (LocalCluster cluster = LocalCluster.start(folder, 1, builder -> impatient(builder, 1))) {
       KvNode node = cluster.awaitLeader();
-      assertThatThrownBy(
-              () ->
-                  node.kv()
-                      .putStream(
-                          KEY,
-                          VALUE.stream(
-                              5 * MIB, () -> await("it is given up", () -> bytes(node) < MIB))))
+      assertThatThrownBy(() ->
+              node.kv()
+                  .putStream(
+                      KEY,
+                      VALUE.stream(
+                          5 * MIB, () -> await("it is given up", () -> bytes(node) < MIB))))
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining("no progress");
       assertThat(node.kv().openStream(KEY)).isNull();
@@ -199,7 +197,7 @@ final class LargeValueTest {
       GeneratedValue kept = new GeneratedValue(1, 2 * MIB);
       Commit first = kv.putStream(OTHER, kept.stream());
       for (String key : new String[] {"overwritten", "deleted", "prefix/deleted", "replaced"}) {
-        Commit unused = kv.putStream(key.getBytes(UTF_8), VALUE.stream());
+        var _ = kv.putStream(key.getBytes(UTF_8), VALUE.stream());
       }
       long now = kv.put("now".getBytes(UTF_8), OTHER).timestamp();
       assertThat(now).isGreaterThan(first.timestamp());
@@ -237,7 +235,7 @@ final class LargeValueTest {
       GeneratedValue other = new GeneratedValue(4, 16 * MIB);
       Commit last = kv.putStream(OTHER, other.stream());
       for (int i = 0; i < 64; i++) { // the log is purged by the file
-        Commit unused = kv.put("filler".getBytes(UTF_8), new byte[MIB / 4]);
+        var _ = kv.put("filler".getBytes(UTF_8), new byte[MIB / 4]);
       }
       KvNode leader = cluster.awaitLeader();
       assertThat(leader.checkpoint(Duration.ofSeconds(30)).index())
@@ -265,14 +263,10 @@ final class LargeValueTest {
       for (int i = 0; i < writers; i++) {
         byte[] key = ("k" + i).getBytes(UTF_8);
         Thread thread =
-            new Thread(
-                () -> {
-                  Commit unused =
-                      follower
-                          .kv()
-                          .withTimeout(Duration.ofSeconds(60))
-                          .putStream(key, VALUE.stream());
-                });
+            new Thread(() -> {
+              var _ =
+                  follower.kv().withTimeout(Duration.ofSeconds(60)).putStream(key, VALUE.stream());
+            });
         thread.setUncaughtExceptionHandler((t, failure) -> failures.add(failure));
         threads.add(thread);
         thread.start();
@@ -293,7 +287,7 @@ final class LargeValueTest {
     LargeValue open;
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
       ReplicatedKv kv = cluster.awaitKv();
-      Commit unused = kv.putStream(KEY, VALUE.stream());
+      var _ = kv.putStream(KEY, VALUE.stream());
       open = kv.openStream(KEY);
     }
     assertThatThrownBy(() -> VALUE.check(open))

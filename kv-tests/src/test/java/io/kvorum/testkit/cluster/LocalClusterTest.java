@@ -49,12 +49,11 @@ class LocalClusterTest {
       cluster.awaitLeader();
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () -> {
-                Set<ReplicaHash> hashes = new HashSet<>();
-                cluster.running().forEach(node -> hashes.add(node.hash()));
-                assertThat(hashes).hasSize(1);
-              });
+          .untilAsserted(() -> {
+            Set<ReplicaHash> hashes = new HashSet<>();
+            cluster.running().forEach(node -> hashes.add(node.hash()));
+            assertThat(hashes).hasSize(1);
+          });
     }
     cluster.close();
     assertThat(RocksMvccStore.openNativeHandles()).isZero();
@@ -181,13 +180,12 @@ class LocalClusterTest {
   void refusesAPortInUse() {
     cluster.awaitLeader();
     String taken = cluster.address("n1");
-    assertThatThrownBy(
-            () ->
-                KvNode.builder()
-                    .dataDir(folder.resolve("other"))
-                    .peer("n1", taken)
-                    .group(cluster.group())
-                    .start())
+    assertThatThrownBy(() ->
+            KvNode.builder()
+                .dataDir(folder.resolve("other"))
+                .peer("n1", taken)
+                .group(cluster.group())
+                .start())
         .isInstanceOf(AddressInUseException.class)
         .hasMessageContaining(taken);
   }

@@ -50,14 +50,11 @@ class LocalReadsTest {
       ReplicatedKv follower = group.cluster().awaitFollower().kv();
       Runnable reads = quietReads(follower);
       otherWork(leader)
-          .forEach(
-              (name, work) ->
-                  // On real nodes, a busy machine can cost the follower its lease for a while.
-                  assertThat(
-                          IntStream.range(0, TRIES)
-                              .anyMatch(unused -> staysLocal(follower, reads, work)))
-                      .as("beside %s", name)
-                      .isTrue());
+          .forEach((name, work) ->
+              // On real nodes, a busy machine can cost the follower its lease for a while.
+              assertThat(IntStream.range(0, TRIES).anyMatch(_ -> staysLocal(follower, reads, work)))
+                  .as("beside %s", name)
+                  .isTrue());
     }
   }
 
@@ -106,7 +103,7 @@ class LocalReadsTest {
         "jobs",
         () -> {
           CompletableFuture<Boolean> ran = new CompletableFuture<>();
-          try (Workers unused = jobs.work(1, job -> ran.complete(true))) {
+          try (Workers _ = jobs.work(1, job -> ran.complete(true))) {
             jobs.enqueue(new Row(1, "a"));
             assertThat(ran).succeedsWithin(MINUTE);
           }
@@ -142,19 +139,17 @@ class LocalReadsTest {
         reads.put(
             "a guard beside a get",
             () ->
-                kv.transact(
-                    tx -> {
-                      lock.check(tx);
-                      return kv.get(b("a"));
-                    }));
+                kv.transact(tx -> {
+                  lock.check(tx);
+                  return kv.get(b("a"));
+                }));
         reads.put("a cursor", () -> kv.openCursor(LockKeys.SEATS).close());
-        reads.forEach(
-            (name, read) -> {
-              awaitLease(kv);
-              long before = count(kv, Way.LINEARIZABLE);
-              read.run();
-              assertThat(count(kv, Way.LINEARIZABLE)).as(name).isGreaterThan(before);
-            });
+        reads.forEach((name, read) -> {
+          awaitLease(kv);
+          long before = count(kv, Way.LINEARIZABLE);
+          read.run();
+          assertThat(count(kv, Way.LINEARIZABLE)).as(name).isGreaterThan(before);
+        });
       }
     }
   }

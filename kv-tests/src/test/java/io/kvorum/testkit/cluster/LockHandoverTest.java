@@ -83,13 +83,12 @@ class LockHandoverTest {
   private static CompletableFuture<Void> takeUntil(long end, Lease lease, String name) {
     return lease
         .lockAsync(name, Duration.ofMinutes(1))
-        .thenCompose(
-            lock -> {
-              lock.close();
-              return System.nanoTime() - end < 0
-                  ? takeUntil(end, lease, name)
-                  : CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(lock -> {
+          lock.close();
+          return System.nanoTime() - end < 0
+              ? takeUntil(end, lease, name)
+              : CompletableFuture.completedFuture(null);
+        });
   }
 
   @Test

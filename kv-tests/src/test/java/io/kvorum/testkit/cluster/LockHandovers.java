@@ -102,7 +102,7 @@ final class LockHandovers {
     } finally {
       threads.shutdownNow();
     }
-    var unused = map(kv).put("end", 0L);
+    var _ = map(kv).put("end", 0L);
     judge.end.orTimeout(WAIT.toSeconds(), TimeUnit.SECONDS).join();
     return new Verdict(judge.late, heldTwice, refused.get());
   }
@@ -138,7 +138,7 @@ final class LockHandovers {
     } catch (TryLaterException e) {
       return true;
     }
-    int unused = handovers.incrementAndGet();
+    var _ = handovers.incrementAndGet();
     HeldLock before = holders.put(name, lock);
     if (before != null && before.token() < lock.token() && before.isHeld()) {
       isHeldTwice = true;
@@ -181,27 +181,25 @@ final class LockHandovers {
   private void write(ReplicatedKv kv, HeldLock lock, Runnable meanwhile) {
     try {
       if (flaw == Flaw.CHECKED_BEFORE_THE_LOG) {
-        boolean unused =
-            kv.transact(
-                tx -> {
-                  lock.check(tx);
-                  return true;
-                });
+        boolean _ =
+            kv.transact(tx -> {
+              lock.check(tx);
+              return true;
+            });
         meanwhile.run();
         var unusedCommit = map(kv).put(lock.name(), lock.token());
       } else {
-        boolean unused =
+        boolean _ =
             kv.guardedBy(lock)
-                .transact(
-                    tx -> {
-                      meanwhile.run();
-                      map(kv).in(tx).put(lock.name(), lock.token());
-                      return true;
-                    });
+                .transact(tx -> {
+                  meanwhile.run();
+                  map(kv).in(tx).put(lock.name(), lock.token());
+                  return true;
+                });
       }
-      Long unused = written.merge(lock.name(), lock.token(), Math::max);
+      Long _ = written.merge(lock.name(), lock.token(), Math::max);
     } catch (LockLostException e) {
-      int unused = refused.incrementAndGet();
+      var _ = refused.incrementAndGet();
     } catch (KvException e) {
       // Whether it was written or not, the watch shows it.
     }
@@ -226,7 +224,7 @@ final class LockHandovers {
         Change.Put put = (Change.Put) change;
         String lock = new String(put.key(), StandardCharsets.UTF_8).substring(PREFIX.length());
         if (lock.equals("end")) {
-          boolean unused = end.complete(null);
+          var _ = end.complete(null);
           return;
         }
         long token = Codec.int64().decode(put.value());
@@ -235,13 +233,13 @@ final class LockHandovers {
           isLate = true;
           late.add(lock + ": " + token + " after " + before);
         }
-        Long unused = highest.merge(lock, token, Math::max);
+        Long _ = highest.merge(lock, token, Math::max);
       }
     }
 
     @Override
     public void onError(Throwable why) {
-      boolean unused = end.completeExceptionally(why);
+      var _ = end.completeExceptionally(why);
     }
 
     @Override

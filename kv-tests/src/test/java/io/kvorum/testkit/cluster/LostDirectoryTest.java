@@ -149,10 +149,8 @@ class LostDirectoryTest {
       cluster.running().forEach(node -> node.groups().add("a", cluster.group()));
       await()
           .atMost(patience)
-          .until(
-              () ->
-                  cluster.running().stream()
-                      .allMatch(node -> node.groups().get("a").ready().isYes()));
+          .until(() ->
+              cluster.running().stream().allMatch(node -> node.groups().get("a").ready().isYes()));
       cluster.stop("n2");
       copy(cluster.directory("n2"), copy);
       Path seenInA = cluster.directory("n3").resolve("groups/a/PEERS");

@@ -104,7 +104,7 @@ final class LostGroupWatchTest {
       follower.awaitCommit(node.kv().withTimeout(PATIENCE).put(KEY, KEY).timestamp());
       cluster.stop("n2");
 
-      var unused = node.groups().restore("g", backup);
+      var _ = node.groups().restore("g", backup);
 
       follower.awaitLoss();
       new Follower(node).awaitCommit(node.kv().put(KEY, KEY).timestamp());
@@ -123,7 +123,7 @@ final class LostGroupWatchTest {
           Files.copy(file, older.resolve(replica.relativize(file)));
         }
       }
-      String unused = cluster.start("n2").groups().get("g").awaitLeader(PATIENCE);
+      var _ = cluster.start("n2").groups().get("g").awaitLeader(PATIENCE);
       node.groups().move(KEYS, "g", PATIENCE);
       Follower follower = new Follower(node);
       follower.awaitCommit(node.kv().put(KEY, KEY).timestamp());

@@ -125,15 +125,14 @@ final class LostTargetTest {
 
   private static void add(LocalCluster cluster, String group, String home) {
     String member = home + "=" + cluster.address(home);
-    var unused = cluster.node(home).groups().add(group, member).awaitLeader(PATIENCE);
+    var _ = cluster.node(home).groups().add(group, member).awaitLeader(PATIENCE);
   }
 
   private void beginMove(KvNode node, String group) {
-    ShortTimeout.untilEnough(
-        timeout -> {
-          tryToMove(node, MOVED, group, timeout);
-          return reached.getCount() == 0 || !node.groups().underWay().isEmpty();
-        });
+    ShortTimeout.untilEnough(timeout -> {
+      tryToMove(node, MOVED, group, timeout);
+      return reached.getCount() == 0 || !node.groups().underWay().isEmpty();
+    });
   }
 
   private static void tryToMove(KvNode node, KeyRange keys, String group, Duration timeout) {
@@ -162,7 +161,7 @@ final class LostTargetTest {
     assertThat(node.groups().underWay())
         .contains("keys are moving to b", "the last attempt failed");
 
-    var unused = cluster.start("n3");
+    var _ = cluster.start("n3");
     node.groups().move(MOVED, "b", PATIENCE);
     assertThat(node.groups().sharded().get(bytes("n"))).isEqualTo(bytes("2"));
   }
@@ -177,7 +176,7 @@ final class LostTargetTest {
     tryToMove(node, MOVED, "a", Duration.ofSeconds(2)); // called off
     assertThat(node.groups().underWay()).contains("keys are moving to");
 
-    var unused = cluster.start("n3");
+    var _ = cluster.start("n3");
     node.groups().move(MOVED, "a", PATIENCE);
     assertThat(node.groups().sharded().get(bytes("n"))).isEqualTo(bytes("1"));
     assertThat(isWritten(node, "n", "2")).isTrue();
@@ -209,7 +208,7 @@ final class LostTargetTest {
     assertThat(isWritten(node, "n", "2")).isTrue();
     await().atMost(PATIENCE).until(() -> node.groups().underWay().isEmpty());
 
-    var unused = cluster.start("n3");
+    var _ = cluster.start("n3");
     node.groups().move(OTHERS, "b", PATIENCE);
     assertThat(node.groups().routes().orElseThrow().groupOf(bytes("n"))).isEqualTo("a");
     assertThat(node.groups().sharded().get(bytes("n"))).isEqualTo(bytes("2"));

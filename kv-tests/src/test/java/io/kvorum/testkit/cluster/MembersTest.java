@@ -105,12 +105,11 @@ class MembersTest {
       start(id, described(id).seeds(addresses.get("n1")));
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                written.add(("w" + written.size()).getBytes(UTF_8));
-                first.kv().put(written.get(written.size() - 1), KEY);
-                return voters(first).contains(id);
-              });
+          .until(() -> {
+            written.add(("w" + written.size()).getBytes(UTF_8));
+            first.kv().put(written.get(written.size() - 1), KEY);
+            return voters(first).contains(id);
+          });
     }
     awaitMembers("n1", "n2", "n3");
     // Each of the new ones counts: the first one is not needed any more.
@@ -166,16 +165,15 @@ class MembersTest {
     nodes.remove("n3").close();
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              asked.kv().withTimeout(PATIENCE).put(KEY, KEY);
-              assertThat(asked.members().values())
-                  .extracting(GroupMember::reachable)
-                  .containsExactly(true, true, false);
-              GroupMember away = Objects.requireNonNull(asked.members().get("n3"));
-              assertThat(away.trouble()).contains("connection refused");
-              assertThat(away.entriesBehind()).matches(behind -> behind.orElse(0) > 0);
-            });
+        .untilAsserted(() -> {
+          asked.kv().withTimeout(PATIENCE).put(KEY, KEY);
+          assertThat(asked.members().values())
+              .extracting(GroupMember::reachable)
+              .containsExactly(true, true, false);
+          GroupMember away = Objects.requireNonNull(asked.members().get("n3"));
+          assertThat(away.trouble()).contains("connection refused");
+          assertThat(away.entriesBehind()).matches(behind -> behind.orElse(0) > 0);
+        });
     assertThat(asked.members().values()).filteredOn(GroupMember::leads).hasSize(1);
     assertThatThrownBy(() -> asked.replaceMember("n3", "n3", addresses.get("n4"), PATIENCE))
         .isInstanceOf(InvalidArgumentException.class)
@@ -395,12 +393,11 @@ class MembersTest {
     }
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(nodes.get("n1").members().values())
-                    .hasSize(3)
-                    .allMatch(member -> member.role() == GroupMember.Role.VOTER)
-                    .anyMatch(member -> member.address().startsWith("localhost:")));
+        .untilAsserted(() ->
+            assertThat(nodes.get("n1").members().values())
+                .hasSize(3)
+                .allMatch(member -> member.role() == GroupMember.Role.VOTER)
+                .anyMatch(member -> member.address().startsWith("localhost:")));
   }
 
   /** The log names the old address, also to the one that sends a copy. */
@@ -419,11 +416,10 @@ class MembersTest {
     for (String id : List.of("n1", "n2")) {
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                var unused = nodes.get(id).checkpoint(PATIENCE);
-                return nodes.get(id).logBacklog().firstIndex() > has + 1;
-              });
+          .until(() -> {
+            var _ = nodes.get(id).checkpoint(PATIENCE);
+            return nodes.get(id).logBacklog().firstIndex() > has + 1;
+          });
     }
     addresses.put("n3", addresses.get("n4"));
     for (String id : List.of("n1", "n2")) {

@@ -56,11 +56,10 @@ class MirrorTest {
       Map<Integer, Integer> heard = new ConcurrentSkipListMap<>();
       try (KvMirror<Integer, Integer> mirror = map(away.kv()).mirror(10_000, PATIENCE)) {
         heard.putAll(content(mirror));
-        mirror.onChange(
-            (key, before, now) -> {
-              assertThat(heard.get(key)).isEqualTo(before);
-              Integer unused = now == null ? heard.remove(key) : heard.put(key, now);
-            });
+        mirror.onChange((key, before, now) -> {
+          assertThat(heard.get(key)).isEqualTo(before);
+          var _ = now == null ? heard.remove(key) : heard.put(key, now);
+        });
         change(cluster, random, 200);
 
         String leader = id.equals("n1") ? "n2" : "n1"; // never the replica of the mirror
@@ -76,11 +75,10 @@ class MirrorTest {
         long missed = mirror.timestamp();
         await()
             .atMost(PATIENCE)
-            .until(
-                () -> {
-                  change(cluster, random, 20);
-                  return cluster.awaitLeader().store().minRetainedTs() > missed;
-                });
+            .until(() -> {
+              change(cluster, random, 20);
+              return cluster.awaitLeader().store().minRetainedTs() > missed;
+            });
         mirror.moveTo(map(cluster.start(id).kv()));
         change(cluster, random, 20);
         mirror.await(cluster.awaitKv().readTimestamp(), PATIENCE);
@@ -100,7 +98,7 @@ class MirrorTest {
       KvMap<Integer, Integer> map = map(cluster.awaitKv());
       int key = random.nextInt(300);
       try {
-        var unused = random.nextInt(4) == 0 ? map.remove(key) : map.put(key, random.nextInt());
+        var _ = random.nextInt(4) == 0 ? map.remove(key) : map.put(key, random.nextInt());
       } catch (KvException e) {
         // The leader changed. What is in the store at the end is compared, not what was sent.
       }

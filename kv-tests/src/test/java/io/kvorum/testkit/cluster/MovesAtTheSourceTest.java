@@ -53,7 +53,7 @@ final class MovesAtTheSourceTest {
             })) {
       cluster.awaitLeader().transferLeadership("n2", PATIENCE);
       for (String group : List.of("a", "b", "c", "d")) {
-        var unused =
+        var _ =
             cluster
                 .node("n1")
                 .groups()
@@ -90,7 +90,7 @@ final class MovesAtTheSourceTest {
         && step.step() == Request.HandOver.Step.RECEIVE
         && step.ranges().contains(OF_A)) {
       movers.complete(threadsThatMove());
-      boolean unused = goesOn.join();
+      var _ = goesOn.join();
     }
     return request;
   }
@@ -98,10 +98,9 @@ final class MovesAtTheSourceTest {
   private List<String> threadsThatMove() {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(thread -> !ofEarlierTests.contains(thread.getKey()))
-        .filter(
-            thread ->
-                Stream.of(thread.getValue())
-                    .anyMatch(frame -> frame.getClassName().endsWith(".RangeMigration")))
+        .filter(thread ->
+            Stream.of(thread.getValue())
+                .anyMatch(frame -> frame.getClassName().endsWith(".RangeMigration")))
         .map(thread -> thread.getKey().getName())
         .toList();
   }

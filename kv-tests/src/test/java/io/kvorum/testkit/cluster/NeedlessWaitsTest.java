@@ -55,15 +55,14 @@ final class NeedlessWaitsTest {
           .awaitLeader()
           .kv()
           .withTimeout(PATIENCE)
-          .transact(
-              tx -> {
-                for (int i = 100; i < 200; i++) {
-                  tx.put(bytes("k" + 10 * i), VALUE);
-                }
-                rivals.add(commitsAtOnce(other, "k1" + rivals.size() % 10 + "00"));
-                bystanders.add(commitsAtOnce(other, "k1505" + bystanders.size()));
-                return null;
-              });
+          .transact(tx -> {
+            for (int i = 100; i < 200; i++) {
+              tx.put(bytes("k" + 10 * i), VALUE);
+            }
+            rivals.add(commitsAtOnce(other, "k1" + rivals.size() % 10 + "00"));
+            bystanders.add(commitsAtOnce(other, "k1505" + bystanders.size()));
+            return null;
+          });
       assertThat(rivals).contains(true).endsWith(false);
       assertThat(bystanders).containsOnly(true);
     }
@@ -71,16 +70,14 @@ final class NeedlessWaitsTest {
 
   private static boolean commitsAtOnce(ReplicatedKv kv, String key) {
     AtomicInteger runs = new AtomicInteger();
-    return inThread(
-            () ->
-                kv.transact(
-                    tx -> {
-                      boolean isFirst = runs.incrementAndGet() == 1;
-                      if (isFirst) {
-                        tx.put(bytes(key), VALUE);
-                      }
-                      return isFirst;
-                    }))
+    return inThread(() ->
+            kv.transact(tx -> {
+              boolean isFirst = runs.incrementAndGet() == 1;
+              if (isFirst) {
+                tx.put(bytes(key), VALUE);
+              }
+              return isFirst;
+            }))
         .join();
   }
 
@@ -105,22 +102,20 @@ final class NeedlessWaitsTest {
       }
       calls.forEach(call -> callers.add(repeat(call, kv)));
       assertThat(callers)
-          .allSatisfy(
-              caller ->
-                  assertThat(caller)
-                      .failsWithin(PATIENCE)
-                      .withThrowableThat()
-                      .withCauseInstanceOf(UnavailableException.class));
+          .allSatisfy(caller ->
+              assertThat(caller)
+                  .failsWithin(PATIENCE)
+                  .withThrowableThat()
+                  .withCauseInstanceOf(UnavailableException.class));
     }
   }
 
   private static CompletableFuture<?> repeat(Consumer<ReplicatedKv> call, ReplicatedKv kv) {
-    return inThread(
-        () -> {
-          while (true) {
-            call.accept(kv);
-          }
-        });
+    return inThread(() -> {
+      while (true) {
+        call.accept(kv);
+      }
+    });
   }
 
   @Test
@@ -137,16 +132,15 @@ final class NeedlessWaitsTest {
       for (int i = 0; i < 6; i++) {
         ReplicatedKv kv = cluster.running().get(i % 3).kv().withTimeout(PATIENCE);
         writers.add(
-            inThread(
-                () -> {
-                  while (!isMoved.get() && begun.get() < most) {
-                    kv.putStream(
-                        bytes("files/" + (1000 + begun.incrementAndGet())),
-                        new ByteArrayInputStream(value));
-                    busy.complete(true);
-                  }
-                  return true;
-                }));
+            inThread(() -> {
+              while (!isMoved.get() && begun.get() < most) {
+                kv.putStream(
+                    bytes("files/" + (1000 + begun.incrementAndGet())),
+                    new ByteArrayInputStream(value));
+                busy.complete(true);
+              }
+              return true;
+            }));
       }
       assertThat(busy).succeedsWithin(PATIENCE);
       cluster.awaitLeader().groups().move(files, "g", PATIENCE);

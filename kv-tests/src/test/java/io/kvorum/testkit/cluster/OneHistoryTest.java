@@ -76,11 +76,10 @@ class OneHistoryTest {
     KvNode node = start(builder);
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              assertThat(node.ready().isYes()).as(node.ready().reason()).isTrue();
-              assertThat(node.featureLevel()).isGreaterThanOrEqualTo(Request.HISTORY_LEVEL);
-            });
+        .untilAsserted(() -> {
+          assertThat(node.ready().isYes()).as(node.ready().reason()).isTrue();
+          assertThat(node.featureLevel()).isGreaterThanOrEqualTo(Request.HISTORY_LEVEL);
+        });
     return node;
   }
 
@@ -129,7 +128,7 @@ class OneHistoryTest {
     nodes.get(2).close();
     nodes.get(1).close();
     KvNode emptied = start(seeded(2, "n2-empty"));
-    KvNode unused = start(seeded(3, "n3-empty"));
+    var _ = start(seeded(3, "n3-empty"));
 
     nodes.get(0).close();
 
@@ -234,7 +233,7 @@ class OneHistoryTest {
   @Simulated(false)
   void aReplicaOfTheOldGroupTakesNothingFromTheRestoredOne() {
     List<KvNode> old = grown(3);
-    var unused = old.get(0).backup(folder.resolve("backups"));
+    var _ = old.get(0).backup(folder.resolve("backups"));
     old.forEach(KvNode::close);
     Commit unusedToo = seeded(1, "r1").restore(folder.resolve("backups"));
     KvNode restored = ready(seeded(1, "r1"));
@@ -245,10 +244,9 @@ class OneHistoryTest {
     KvNode stale = start(seeded(3, "n3"));
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(restored.members().values())
-                    .anyMatch(member -> member.trouble().orElse("").contains("another history")));
+        .untilAsserted(() ->
+            assertThat(restored.members().values())
+                .anyMatch(member -> member.trouble().orElse("").contains("another history")));
     await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(() -> stale.leader().isEmpty());
     assertThat(stale.ready().isYes()).isFalse();
     assertThat(stale.store().getAt(KEY, MvccStore.LATEST)).isEqualTo(OF_GROUP);

@@ -168,7 +168,7 @@ final class PartedValueTest {
             folder, 3, builder -> builder.uploadTimeToLive(Duration.ofSeconds(10)))) {
       KvNode home = cluster.node("n1");
       String member = "n1=" + home.members().get("n1").address();
-      var unused = home.groups().add("a", member).awaitLeader(Duration.ofSeconds(60));
+      var _ = home.groups().add("a", member).awaitLeader(Duration.ofSeconds(60));
       cluster.awaitLeader().groups().route(Routes.all("a"));
       ReplicatedKv writer = sharded(cluster.node("n2"));
       Commit commit = writer.putStream(KEY, VALUE.stream());
@@ -230,7 +230,7 @@ final class PartedValueTest {
   private static void awaitLevel(LocalCluster cluster) {
     ReplicatedKv kv = cluster.awaitKv().withTimeout(Duration.ofSeconds(60));
     // A time to live came with the same feature level, so this waits for it.
-    Commit unused = kv.put("level".getBytes(UTF_8), KEY, Duration.ofHours(1));
+    var _ = kv.put("level".getBytes(UTF_8), KEY, Duration.ofHours(1));
   }
 
   private static Commit write(LocalCluster cluster) {

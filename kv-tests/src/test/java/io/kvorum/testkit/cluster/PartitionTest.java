@@ -72,10 +72,9 @@ class PartitionTest {
       await()
           .atMost(LONG)
           .ignoreExceptionsMatching(KvException.class::isInstance)
-          .untilAsserted(
-              () ->
-                  assertThat(cluster.kv(old, LONG).get(KEY, ReadOptions.linearizable()))
-                      .isEqualTo("newer".getBytes(UTF_8)));
+          .untilAsserted(() ->
+              assertThat(cluster.kv(old, LONG).get(KEY, ReadOptions.linearizable()))
+                  .isEqualTo("newer".getBytes(UTF_8)));
     }
   }
 
@@ -121,7 +120,7 @@ class PartitionTest {
   }
 
   private static void put(ProcessCluster cluster, String id, String value) {
-    var unused = cluster.kv(id, LONG).write(List.of(mutation(value)));
+    var _ = cluster.kv(id, LONG).write(List.of(mutation(value)));
   }
 
   private static Mutation mutation(String value) {

@@ -53,7 +53,7 @@ final class Pauses {
       isCut = false;
       paused = running;
     }
-    boolean unused = paused.complete(null);
+    var _ = paused.complete(null);
   }
 
   private synchronized CompletableFuture<Void> running() {
@@ -105,7 +105,7 @@ final class Pauses {
     if (CompletableFuture.class.isAssignableFrom(method.getReturnType())) {
       return running().thenCompose(nothing -> future(store, method, given));
     }
-    Object unused = running().join();
+    var _ = running().join();
     return invoke(store, method, given);
   }
 

@@ -83,7 +83,7 @@ final class PlacedClusterTest {
     assertThat(node(0).members().values())
         .filteredOn(member -> member.role() == GroupMember.Role.LEARNER)
         .hasSize(7);
-    var unused = node(9).kv().put(bytes("by a learner"), bytes("x"));
+    var _ = node(9).kv().put(bytes("by a learner"), bytes("x"));
     assertThat(node(8).kv().get(bytes("by a learner"))).isEqualTo(bytes("x"));
 
     stop(9, 8, 7, 6, 5, 4, 3);
@@ -200,7 +200,7 @@ final class PlacedClusterTest {
 
     stop(2);
     node(0).groups().get("a").removeMember("kv-2", PATIENCE);
-    var unused = node(0).groups().get("a").kv().put(bytes("later"), bytes("x"));
+    var _ = node(0).groups().get("a").kv().put(bytes("later"), bytes("x"));
     start(2); // its copy counts it as a voter, and only two others have the data
     awaitVoters(FIRST_THREE);
     assertThat(node(2).groups().get("a").kv().get(bytes("later"))).isEqualTo(bytes("x"));
@@ -251,7 +251,7 @@ final class PlacedClusterTest {
     IntStream.of(0, 1, 3).forEach(i -> node(i).groups().add("shared", members));
     until(() -> node(3).groups().get("shared").ready().isYes());
     KvGroup own = node(2).groups().add("a", "kv-2=" + addresses.get(2));
-    var unused = own.kv().put(bytes("own"), bytes("x"));
+    var _ = own.kv().put(bytes("own"), bytes("x"));
 
     // The loop would forget kv-3 before kv-2.
     stop(3, 2);
@@ -311,7 +311,7 @@ final class PlacedClusterTest {
 
     stop(0); // and back at the second seed
     nodes.put(0, builder(0).peer("kv-0", addresses.get(1)).replicas(1).start());
-    var unused = node(3).kv().put(bytes("moved"), bytes("x"));
+    var _ = node(3).kv().put(bytes("moved"), bytes("x"));
 
     node(3).removeMember("kv-3", PATIENCE);
     stop(3);
@@ -332,7 +332,7 @@ final class PlacedClusterTest {
       nodes.put(i, plain(i).peer("kv-" + i, addresses.get(4 + i)).seeds(seeds).replicas(3).start());
     }
 
-    var unused = node(3).kv().put(bytes("moved"), bytes("x"));
+    var _ = node(3).kv().put(bytes("moved"), bytes("x"));
     assertThat(node(3).kv().get(bytes("moved"))).isEqualTo(bytes("x"));
   }
 
@@ -361,10 +361,9 @@ final class PlacedClusterTest {
   }
 
   private void awaitVoters(List<String> voters) {
-    until(
-        () ->
-            node(0).cluster().status().groups().stream()
-                .allMatch(group -> group.voters().equals(voters) && group.lacking() == 0));
+    until(() ->
+        node(0).cluster().status().groups().stream()
+            .allMatch(group -> group.voters().equals(voters) && group.lacking() == 0));
   }
 
   private void until(BooleanSupplier condition) {
@@ -389,7 +388,7 @@ final class PlacedClusterTest {
                 String key = i % 10 + "/" + i;
                 long began = System.nanoTime();
                 try {
-                  var unused = kv.put(bytes(key), bytes(key));
+                  var _ = kv.put(bytes(key), bytes(key));
                   acknowledged.add(key);
                 } catch (UnavailableException | OutcomeUnknownException e) {
                   // not acknowledged

@@ -141,25 +141,22 @@ final class PlannedStopTest {
     calls.put(
         where + " transact",
         () ->
-            kv.transact(
-                tx -> {
-                  tx.put(low, LOW);
-                  tx.put(high, HIGH);
-                  return true;
-                }));
+            kv.transact(tx -> {
+              tx.put(low, LOW);
+              tx.put(high, HIGH);
+              return true;
+            }));
     return calls;
   }
 
   private void keepCalling(Map<String, Runnable> calls) {
-    calls.forEach(
-        (name, call) ->
-            begin(
-                () -> {
-                  while (!stopping) {
-                    time(name, System.nanoTime(), call);
-                    sleep(2);
-                  }
-                }));
+    calls.forEach((name, call) ->
+        begin(() -> {
+          while (!stopping) {
+            time(name, System.nanoTime(), call);
+            sleep(2);
+          }
+        }));
   }
 
   private void stopUnderLoad(LocalCluster cluster, String id) {

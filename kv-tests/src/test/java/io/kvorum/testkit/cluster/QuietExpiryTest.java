@@ -48,11 +48,10 @@ class QuietExpiryTest {
       Commit written = write(kv, Duration.ofSeconds(2));
       Map<String, Predicate<KvNode>> reads = reads(written);
       for (KvNode node : cluster.running()) {
-        reads.forEach(
-            (kind, finds) ->
-                await(kind + " on " + node.id())
-                    .atMost(PATIENCE_SECONDS, SECONDS)
-                    .until(() -> !finds.test(node)));
+        reads.forEach((kind, finds) ->
+            await(kind + " on " + node.id())
+                .atMost(PATIENCE_SECONDS, SECONDS)
+                .until(() -> !finds.test(node)));
       }
       assertThat(taken(cluster.awaitFollower().kv())).isTrue();
       KvNode leader = cluster.awaitLeader();
@@ -64,7 +63,7 @@ class QuietExpiryTest {
   @Test
   void aLeaderThatHasJustStartedKnowsWhatExpires() {
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
-      Commit unused = write(cluster.awaitKv(), Duration.ofSeconds(2));
+      var _ = write(cluster.awaitKv(), Duration.ofSeconds(2));
       KvNode node = cluster.restart("n1");
       await().atMost(PATIENCE_SECONDS, SECONDS).until(() -> taken(node.kv()));
     }
@@ -78,7 +77,7 @@ class QuietExpiryTest {
       KvNode node = cluster.awaitLeader();
       for (long millis : List.of(1_000L, 6_000L)) {
         long expireAt = kv.put(LARGE, KEY).timestamp() + (millis << 16);
-        Commit unused = kv.write(List.of(Mutation.put(KEY, KEY, expireAt)));
+        var _ = kv.write(List.of(Mutation.put(KEY, KEY, expireAt)));
         await()
             .atMost(PATIENCE_SECONDS, SECONDS)
             .until(() -> node.store().lastCommitTs() >= expireAt);
@@ -97,14 +96,13 @@ class QuietExpiryTest {
   }
 
   private static boolean taken(ReplicatedKv kv) {
-    return kv.transact(
-        tx -> {
-          if (tx.get(KEY) != null) {
-            return false;
-          }
-          tx.put(KEY, "next".getBytes(UTF_8));
-          return true;
-        });
+    return kv.transact(tx -> {
+      if (tx.get(KEY) != null) {
+        return false;
+      }
+      tx.put(KEY, "next".getBytes(UTF_8));
+      return true;
+    });
   }
 
   /** Whether a replica still finds one of the two. */

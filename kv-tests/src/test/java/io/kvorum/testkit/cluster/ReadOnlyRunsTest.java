@@ -91,13 +91,12 @@ class ReadOnlyRunsTest {
 
   private static int runs(ReplicatedKv kv, Consumer<Transaction> reads, Runnable meanwhile) {
     AtomicInteger runs = new AtomicInteger();
-    return kv.transact(
-        tx -> {
-          reads.accept(tx);
-          if (runs.incrementAndGet() == 1) {
-            CompletableFuture.runAsync(meanwhile, task -> new Thread(task).start()).join();
-          }
-          return runs.get();
-        });
+    return kv.transact(tx -> {
+      reads.accept(tx);
+      if (runs.incrementAndGet() == 1) {
+        CompletableFuture.runAsync(meanwhile, task -> new Thread(task).start()).join();
+      }
+      return runs.get();
+    });
   }
 }

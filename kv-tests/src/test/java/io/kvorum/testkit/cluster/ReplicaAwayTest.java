@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.kvorum.api.Commit;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
@@ -55,7 +54,7 @@ class ReplicaAwayTest {
   }
 
   private static void put(ReplicatedKv kv) {
-    Commit unused = kv.put(KEY, VALUE);
+    var _ = kv.put(KEY, VALUE);
   }
 
   @Test
@@ -82,7 +81,7 @@ class ReplicaAwayTest {
       assertThatThrownBy(() -> put(n1.kv().withTimeout(Duration.ofMillis(50))));
       await().atMost(PATIENCE).until(() -> n1.leader().isEmpty());
       Thread.sleep(away.toMillis());
-      KvNode unused = cluster.start("n2");
+      var _ = cluster.start("n2");
       put(n1.kv().withTimeout(SOON));
     }
   }

@@ -86,7 +86,7 @@ final class ResumedWatchTest {
 
       assertThatThrownBy(() -> firstEvent(kv, KeyRange.only(IDLE), position))
           .hasCauseInstanceOf(UnavailableException.class);
-      var unused = cluster.start("n1").groups().get("busy").awaitLeader(PATIENCE);
+      var _ = cluster.start("n1").groups().get("busy").awaitLeader(PATIENCE);
       assertThat(firstEvent(kv, KeyRange.only(IDLE), position)).isEqualTo(next);
     }
   }
@@ -131,7 +131,7 @@ final class ResumedWatchTest {
     KvNode leader = cluster.awaitLeader();
     long position = lateCommit(leader.kv());
     leader.transferLeadership(cluster.awaitFollower().id(), PATIENCE);
-    long unused = put(leader.kv(), "other".getBytes(UTF_8));
+    var _ = put(leader.kv(), "other".getBytes(UTF_8));
     cluster.start("n3");
     return position;
   }

@@ -61,10 +61,8 @@ class RetentionTest {
         MvccStore store = node.store();
         await()
             .atMost(60, SECONDS)
-            .until(
-                () ->
-                    store.latestCommitTs(gone).isEmpty()
-                        && store.latestCommitTs(expires).isEmpty());
+            .until(() ->
+                store.latestCommitTs(gone).isEmpty() && store.latestCommitTs(expires).isEmpty());
         assertThat(store.getAt(kept, store.lastCommitTs())).isEqualTo("v199".getBytes(UTF_8));
         assertThatThrownBy(() -> store.getAt(kept, first.timestamp()))
             .isInstanceOf(ReadTimestampCompactedException.class);

@@ -66,11 +66,10 @@ final class ReturnUnderLoadTest {
       }
       await("the log does not reach it")
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                var unused = leader.checkpoint(PATIENCE);
-                return leader.logBacklog().firstIndex() > before + 1;
-              });
+          .until(() -> {
+            var _ = leader.checkpoint(PATIENCE);
+            return leader.logBacklog().firstIndex() > before + 1;
+          });
       CompletableFuture<Void> writer =
           CompletableFuture.runAsync(() -> write(cluster, leader, before));
       Set<String> copies = new HashSet<>();
@@ -80,11 +79,10 @@ final class ReturnUnderLoadTest {
         await()
             .atMost(PATIENCE)
             .pollInterval(Duration.ofMillis(20))
-            .until(
-                () -> {
-                  copies.addAll(copies(directory));
-                  return applied(back) > Math.max(before, applied(leader) - 5);
-                });
+            .until(() -> {
+              copies.addAll(copies(directory));
+              return applied(back) > Math.max(before, applied(leader) - 5);
+            });
         long then = written.get();
         await("the writer goes on").until(() -> written.get() > then);
         assertThat(copies(directory)).as("what is left of copies").isEmpty();

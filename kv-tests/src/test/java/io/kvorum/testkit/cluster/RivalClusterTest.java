@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
@@ -60,7 +59,7 @@ class RivalClusterTest {
     String members = "n1=" + addresses.get(0) + ",n2=" + addresses.get(1);
     running.get(1).groups().add("g", members);
     running.get(0).groups().add("g", members).awaitLeader(PATIENCE);
-    var unused = running.get(0).groups().backup(backups());
+    var _ = running.get(0).groups().backup(backups());
     running.get(2).close();
 
     KvNode stray = start(restored(node(3, "stray")));
@@ -84,7 +83,7 @@ class RivalClusterTest {
   @Simulated(false)
   void aRestoreWritesWhileTheOldNodesAreDown() {
     List<KvNode> old = cluster(3);
-    var unused = old.get(0).backup(backups());
+    var _ = old.get(0).backup(backups());
     old.forEach(KvNode::close);
 
     KvNode restored = start(restored(node(3, "restored")));
@@ -99,7 +98,7 @@ class RivalClusterTest {
   @Simulated(false)
   void aRestoreUnderANewNameWritesWhileTheOldNodesRun() {
     List<KvNode> old = cluster(3);
-    var unused = old.get(0).backup(backups());
+    var _ = old.get(0).backup(backups());
     old.get(2).close();
 
     KvNode restored = start(restored(node(3, "restored").cluster("second")));
@@ -135,12 +134,10 @@ class RivalClusterTest {
     assertHeld(() -> brief(stray.kv()).put(KEY, NEW));
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(running.get(0).cluster().diagnose().problems())
-                    .anyMatch(
-                        problem -> problem.matches("n3 .* another history.* directories away.*"))
-                    .noneMatch(problem -> problem.contains("does not answer")));
+        .untilAsserted(() ->
+            assertThat(running.get(0).cluster().diagnose().problems())
+                .anyMatch(problem -> problem.matches("n3 .* another history.* directories away.*"))
+                .noneMatch(problem -> problem.contains("does not answer")));
 
     running.forEach(KvNode::close); // a partition would look the same
     assertHeld(() -> brief(stray.kv()).put(KEY, NEW));
@@ -175,7 +172,7 @@ class RivalClusterTest {
   @Simulated(false)
   void ofTwoSingleNodesOnlyTheRestoredOneIsHeld() {
     KvNode running = cluster(1).get(0);
-    var unused = running.backup(backups());
+    var _ = running.backup(backups());
 
     KvNode stray = start(restored(node(2, "stray")));
 
@@ -217,7 +214,7 @@ class RivalClusterTest {
   }
 
   private KvNode.Builder restored(KvNode.Builder builder) {
-    Commit unused = builder.restore(backups());
+    var _ = builder.restore(backups());
     return builder;
   }
 

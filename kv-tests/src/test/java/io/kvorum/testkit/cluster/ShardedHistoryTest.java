@@ -91,17 +91,16 @@ class ShardedHistoryTest {
   @Test
   @Tag("long")
   void alsoWhileReplicasGoAndComeBack() throws Exception {
-    judge(
-        cluster -> {
-          for (int i = 0; i < 3 * EFFORT; i++) {
-            String id = "n" + (1 + i % 3);
-            Thread.sleep(1_000);
-            cluster.stop(id);
-            Thread.sleep(1_000);
-            var unused = cluster.start(id);
-            Thread.sleep(1_500);
-          }
-        });
+    judge(cluster -> {
+      for (int i = 0; i < 3 * EFFORT; i++) {
+        String id = "n" + (1 + i % 3);
+        Thread.sleep(1_000);
+        cluster.stop(id);
+        Thread.sleep(1_000);
+        var _ = cluster.start(id);
+        Thread.sleep(1_500);
+      }
+    });
   }
 
   /** Each list goes from group to group, and a transaction may meet it anywhere on the way. */
@@ -114,20 +113,19 @@ class ShardedHistoryTest {
   /** Who moves keys leads the first group; the next leader goes on with it. */
   @Test
   void alsoWhileKeysMoveAndReplicasGo() throws Exception {
-    judge(
-        cluster -> {
-          Thread mover = new Thread(() -> moveFor(cluster, 12_000L * EFFORT));
-          mover.start();
-          for (int i = 0; i < 3 * EFFORT; i++) {
-            Thread.sleep(1_000);
-            String id = cluster.awaitLeader().id();
-            cluster.stop(id);
-            Thread.sleep(1_000);
-            var unused = cluster.start(id);
-            Thread.sleep(1_500);
-          }
-          mover.join();
-        });
+    judge(cluster -> {
+      Thread mover = new Thread(() -> moveFor(cluster, 12_000L * EFFORT));
+      mover.start();
+      for (int i = 0; i < 3 * EFFORT; i++) {
+        Thread.sleep(1_000);
+        String id = cluster.awaitLeader().id();
+        cluster.stop(id);
+        Thread.sleep(1_000);
+        var _ = cluster.start(id);
+        Thread.sleep(1_500);
+      }
+      mover.join();
+    });
   }
 
   /** Two of the groups live on one node each, and the others read and write them there. */
@@ -168,7 +166,7 @@ class ShardedHistoryTest {
           for (KvGroup group : node.groups().all().values()) {
             found.addAll(group.kv().scan(ALL, 100));
             // The fault shows only when a commit over several groups falls between two scans.
-            var unused =
+            var _ =
                 client("between", new Random(0)).append(lists(node, reader), Set.of("a1", "t1"));
           }
           return found;
@@ -238,21 +236,20 @@ class ShardedHistoryTest {
           }
           return CompletableFuture.completedFuture(true);
         };
-    assertFlawed(
-        cluster -> {
-          KvNode node = cluster.awaitLeader();
-          CompletableFuture<Void> moved =
-              CompletableFuture.runAsync(
-                  () -> node.groups().move(KeyRange.only(bytes("a1")), "m", PATIENCE),
-                  work -> new Thread(work).start());
-          await().atMost(PATIENCE).until(copied::isDone);
-          ListClient late = client("late", new Random(0));
-          await()
-              .atMost(PATIENCE)
-              .until(() -> late.append(lists(node, reader), Set.of("a1")) == Outcome.OK);
-          written.complete(true);
-          moved.join();
-        });
+    assertFlawed(cluster -> {
+      KvNode node = cluster.awaitLeader();
+      CompletableFuture<Void> moved =
+          CompletableFuture.runAsync(
+              () -> node.groups().move(KeyRange.only(bytes("a1")), "m", PATIENCE),
+              work -> new Thread(work).start());
+      await().atMost(PATIENCE).until(copied::isDone);
+      ListClient late = client("late", new Random(0));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> late.append(lists(node, reader), Set.of("a1")) == Outcome.OK);
+      written.complete(true);
+      moved.join();
+    });
   }
 
   private void assertFlawed(Meanwhile meanwhile) throws Exception {
@@ -294,10 +291,10 @@ class ShardedHistoryTest {
         Integer home = homes.get(group);
         if (home != null) {
           String member = List.of(cluster.group().split(",", -1)).get(home);
-          var unused = cluster.running().get(home).groups().add(group, member);
+          var _ = cluster.running().get(home).groups().add(group, member);
         } else {
           for (KvNode node : cluster.running()) {
-            var unused = node.groups().add(group, cluster.group());
+            var _ = node.groups().add(group, cluster.group());
           }
         }
       }
@@ -321,18 +318,17 @@ class ShardedHistoryTest {
       String name = "n" + (1 + i % 3);
       ListClient calls = client(name, new Random(seed + i));
       Thread client =
-          new Thread(
-              () -> {
-                try {
-                  while (!ended.get()) {
-                    call(cluster, name, calls);
-                  }
-                } catch (Throwable e) {
-                  synchronized (broken) {
-                    broken.add(e);
-                  }
-                }
-              });
+          new Thread(() -> {
+            try {
+              while (!ended.get()) {
+                call(cluster, name, calls);
+              }
+            } catch (Throwable e) {
+              synchronized (broken) {
+                broken.add(e);
+              }
+            }
+          });
       client.start();
       clients.add(client);
     }
@@ -363,7 +359,7 @@ class ShardedHistoryTest {
       Thread.sleep(20);
       return;
     }
-    var unused = client.call(lists);
+    var _ = client.call(lists);
   }
 
   /* A scan has a timestamp for each group, and a stream one for all. */

@@ -35,7 +35,7 @@ final class SharedWriteBudgetTest {
       KvNode node = cluster.awaitLeader();
       for (String name : List.of("a", "b")) {
         cluster.running().forEach(each -> each.groups().add(name, cluster.group()));
-        Commit unused = kv(node, name).put(bytes("first"), bytes("value"));
+        var _ = kv(node, name).put(bytes("first"), bytes("value"));
       }
       List<String> others = cluster.ids().stream().filter(id -> !id.equals(node.id())).toList();
       others.forEach(cluster::stop);

@@ -91,22 +91,21 @@ final class SpreadFirstGroupTest {
     }
 
     void start() {
-      var unused = transfers.completeAsync(this::transfer, task -> new Thread(task).start());
+      var _ = transfers.completeAsync(this::transfer, task -> new Thread(task).start());
     }
 
     /* Every kind of call. Each round adds one to both counters. */
     private int transfer() {
       int rounds = 0;
       for (; !isStopped.get(); rounds++) {
-        kv.transact(
-            tx -> {
-              lock.check(tx);
-              byte[] next = bytes(String.valueOf(number(tx.get(key("a/"))) + 1));
+        kv.transact(tx -> {
+          lock.check(tx);
+          byte[] next = bytes(String.valueOf(number(tx.get(key("a/"))) + 1));
 
-              tx.put(key("a/"), next);
-              tx.put(key("z/"), bytes(String.valueOf(number(tx.get(key("z/"))) + 1)));
-              return next;
-            });
+          tx.put(key("a/"), next);
+          tx.put(key("z/"), bytes(String.valueOf(number(tx.get(key("z/"))) + 1)));
+          return next;
+        });
         assertThat(kv.getAll(List.of(key("a/"), key("z/"))))
             .extracting(entry -> number(entry.value()))
             .containsExactly(rounds + 1, rounds + 1);
@@ -137,7 +136,7 @@ final class SpreadFirstGroupTest {
         KvorumClient client = client(cluster)) {
       KvNode node = cluster.node("n1");
       KvGroups groups = node.groups();
-      var unused =
+      var _ =
           cluster.node("n2").groups().add("b", "n2=" + cluster.address("n2")).awaitLeader(PATIENCE);
       for (String key : List.of("page/1", "page/2")) {
         node.kv().withTimeout(PATIENCE).put(bytes(key), bytes("old"));
@@ -163,10 +162,9 @@ final class SpreadFirstGroupTest {
           int before = service.watch.values(service.key("watched/")).size();
           await()
               .atMost(PATIENCE)
-              .until(
-                  () ->
-                      service.transfers.isDone()
-                          || service.watch.values(service.key("watched/")).size() > before + 2);
+              .until(() ->
+                  service.transfers.isDone()
+                      || service.watch.values(service.key("watched/")).size() > before + 2);
           service.isStopped.set(true);
           List<Integer> all = IntStream.range(0, service.transfers.join()).boxed().toList();
           for (Service watcher : services) {
@@ -246,14 +244,13 @@ final class SpreadFirstGroupTest {
       assertThatThrownBy(() -> node.groups().route(Routes.all(KvGroups.FIRST).from(MOVES, "b")))
           .isInstanceOf(InvalidArgumentException.class);
 
-      kv.transact(
-          tx -> {
-            int read = number(tx.get(MOVES));
-            node.groups().route(Routes.all(KvGroups.FIRST));
-            node.groups().move(MOVED, "b", PATIENCE);
-            tx.put(MOVES, bytes(String.valueOf(read + 1)));
-            return read;
-          });
+      kv.transact(tx -> {
+        int read = number(tx.get(MOVES));
+        node.groups().route(Routes.all(KvGroups.FIRST));
+        node.groups().move(MOVED, "b", PATIENCE);
+        tx.put(MOVES, bytes(String.valueOf(read + 1)));
+        return read;
+      });
 
       assertThat(node.groups().get("b").kv().get(MOVES)).isEqualTo(bytes("2"));
       node.groups().move(MOVED, KvGroups.FIRST, PATIENCE);
@@ -330,7 +327,7 @@ final class SpreadFirstGroupTest {
 
   private static KvNode withGroup(KvNode node) {
     String member = node.id() + "=" + addressOf(node);
-    var unused = node.groups().add("b", member).awaitLeader(PATIENCE);
+    var _ = node.groups().add("b", member).awaitLeader(PATIENCE);
     return node;
   }
 

@@ -98,10 +98,9 @@ class StaleReadTest {
       cluster.resume(old);
       await()
           .atMost(Duration.ofMinutes(2))
-          .until(
-              () ->
-                  reads.stream()
-                      .anyMatch(r -> r.startedAt() > acknowledgedAt && r.value().equals(newer)));
+          .until(() ->
+              reads.stream()
+                  .anyMatch(r -> r.startedAt() > acknowledgedAt && r.value().equals(newer)));
       return acknowledgedAt;
     } finally {
       stop.set(true);
@@ -139,10 +138,9 @@ class StaleReadTest {
     await()
         .atMost(Duration.ofMinutes(2))
         .ignoreExceptionsMatching(KvException.class::isInstance)
-        .untilAsserted(
-            () -> {
-              BasicKv kv = cluster.kv(cluster.awaitLeaderAmong(ids), TIMEOUT);
-              var unused = kv.write(List.of(Mutation.put(KEY, value.getBytes(UTF_8))));
-            });
+        .untilAsserted(() -> {
+          BasicKv kv = cluster.kv(cluster.awaitLeaderAmong(ids), TIMEOUT);
+          var _ = kv.write(List.of(Mutation.put(KEY, value.getBytes(UTF_8))));
+        });
   }
 }

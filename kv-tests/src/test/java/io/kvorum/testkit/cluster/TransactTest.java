@@ -75,13 +75,12 @@ class TransactTest {
     for (KvNode node : cluster.running()) {
       String seen =
           node.kv()
-              .transact(
-                  tx -> {
-                    assertThat(tx.get(bytes(node.id()))).isNull();
-                    tx.put(bytes(node.id()), bytes("1"));
-                    tx.put(bytes(node.id() + "/x"), bytes("2"));
-                    return new String(tx.get(bytes(node.id())), UTF_8);
-                  });
+              .transact(tx -> {
+                assertThat(tx.get(bytes(node.id()))).isNull();
+                tx.put(bytes(node.id()), bytes("1"));
+                tx.put(bytes(node.id() + "/x"), bytes("2"));
+                return new String(tx.get(bytes(node.id())), UTF_8);
+              });
       assertThat(seen).isEqualTo("1");
       for (KvNode reader : cluster.running()) {
         assertThat(reader.kv().get(bytes(node.id()))).isEqualTo(bytes("1"));
@@ -96,16 +95,15 @@ class TransactTest {
     ReplicatedKv other = cluster.awaitFollower().kv();
     List<Commit> commits = new ArrayList<>();
     AtomicInteger runs = new AtomicInteger();
-    kv.transact(
-        tx -> {
-          byte[] seen = tx.get(bytes("a"));
-          if (runs.incrementAndGet() == 1) {
-            var unused = other.put(bytes("a"), bytes("between")); // so that this run is in conflict
-          }
-          tx.put(bytes("a"), bytes(runs.get() + ""));
-          tx.onCommit(commits::add);
-          return seen;
-        });
+    kv.transact(tx -> {
+      byte[] seen = tx.get(bytes("a"));
+      if (runs.incrementAndGet() == 1) {
+        var _ = other.put(bytes("a"), bytes("between")); // so that this run is in conflict
+      }
+      tx.put(bytes("a"), bytes(runs.get() + ""));
+      tx.onCommit(commits::add);
+      return seen;
+    });
     assertThat(runs).hasValue(2);
     assertThat(commits).hasSize(1);
     long timestamp = commits.get(0).timestamp();
@@ -125,10 +123,9 @@ class TransactTest {
         tx -> {
           tx.put(bytes("a"), bytes("1"));
           tx.onCommit(told::add);
-          tx.onCommit(
-              commit -> {
-                throw mine;
-              });
+          tx.onCommit(commit -> {
+            throw mine;
+          });
           return 1;
         };
     assertThatThrownBy(() -> kv.transact(body)).isSameAs(mine);
@@ -160,11 +157,10 @@ class TransactTest {
         cluster
             .awaitLeader()
             .kv()
-            .transact(
-                tx -> {
-                  tx.onCommit(commits::add);
-                  return tx.get(bytes("a"));
-                });
+            .transact(tx -> {
+              tx.onCommit(commits::add);
+              return tx.get(bytes("a"));
+            });
     assertThat(seen).isNull();
     assertThat(commits).isEmpty();
   }
@@ -209,15 +205,14 @@ class TransactTest {
       ReplicatedKv other = another(node);
       Duration life = Duration.ofSeconds(3);
       long expireAt = kv.put(bytes("other"), bytes("v")).timestamp() + (life.toMillis() << 16);
-      Commit unused = kv.write(List.of(Mutation.put(bytes("lock"), bytes("held"), expireAt)));
+      var _ = kv.write(List.of(Mutation.put(bytes("lock"), bytes("held"), expireAt)));
       List<Boolean> held = new ArrayList<>();
-      kv.transact(
-          tx -> {
-            held.add(tx.get(bytes("lock")) != null);
-            await().until(() -> other.put(bytes("other"), bytes("v")).timestamp() >= expireAt);
-            tx.put(bytes("seen"), bytes("" + held));
-            return held;
-          });
+      kv.transact(tx -> {
+        held.add(tx.get(bytes("lock")) != null);
+        await().until(() -> other.put(bytes("other"), bytes("v")).timestamp() >= expireAt);
+        tx.put(bytes("seen"), bytes("" + held));
+        return held;
+      });
       assertThat(held).containsExactly(true, false);
     }
   }
@@ -240,28 +235,23 @@ class TransactTest {
   void whatTheBodyThrowsEndsItUnwritten() {
     ReplicatedKv kv = cluster.awaitFollower().kv();
     IllegalArgumentException mine = new IllegalArgumentException("mine");
-    assertThatThrownBy(
-            () ->
-                kv.transact(
-                    tx -> {
-                      tx.put(bytes("k"), bytes("v"));
-                      throw mine;
-                    }))
+    assertThatThrownBy(() ->
+            kv.transact(tx -> {
+              tx.put(bytes("k"), bytes("v"));
+              throw mine;
+            }))
         .isSameAs(mine);
     assertThat(kv.get(bytes("k"))).isNull();
     CompletableFuture<Object> later =
-        kv.transactAsync(
-            tx -> {
-              throw mine;
-            });
+        kv.transactAsync(tx -> {
+          throw mine;
+        });
     assertThatThrownBy(later::join).hasRootCause(mine);
-    assertThatThrownBy(
-            () ->
-                kv.transact(
-                    tx -> {
-                      tx.put(new byte[0], bytes("v"));
-                      return 1;
-                    }))
+    assertThatThrownBy(() ->
+            kv.transact(tx -> {
+              tx.put(new byte[0], bytes("v"));
+              return 1;
+            }))
         .isInstanceOf(InvalidArgumentException.class);
   }
 
@@ -273,11 +263,10 @@ class TransactTest {
     // Again when the deadline came while a commit was under way: then the outcome is not known.
     await()
         .atMost(Duration.ofSeconds(30))
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> transactInVain(kv, other, runs))
-                    .isInstanceOf(WriteConflictException.class)
-                    .hasMessageContaining("read key \"k\""));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> transactInVain(kv, other, runs))
+                .isInstanceOf(WriteConflictException.class)
+                .hasMessageContaining("read key \"k\""));
     assertThat(runs.get()).isGreaterThan(1);
     assertThat(kv.get(bytes("other"))).isNull();
   }
@@ -288,15 +277,14 @@ class TransactTest {
     ReplicatedKv other = cluster.awaitLeader().kv();
     AtomicInteger runs = new AtomicInteger();
     int size =
-        kv.transact(
-            tx -> {
-              List<KeyValue> found = tx.scan(KeyRange.prefix(bytes("p/")), 10);
-              if (runs.incrementAndGet() == 1) {
-                other.put(bytes("p/phantom"), bytes("v"));
-              }
-              tx.put(bytes("count"), bytes("" + found.size()));
-              return found.size();
-            });
+        kv.transact(tx -> {
+          List<KeyValue> found = tx.scan(KeyRange.prefix(bytes("p/")), 10);
+          if (runs.incrementAndGet() == 1) {
+            other.put(bytes("p/phantom"), bytes("v"));
+          }
+          tx.put(bytes("count"), bytes("" + found.size()));
+          return found.size();
+        });
     assertThat(size).isEqualTo(1);
     assertThat(runs.get()).isEqualTo(2);
     assertThat(kv.get(bytes("count"))).isEqualTo(bytes("1"));
@@ -321,7 +309,7 @@ class TransactTest {
         running.add(threads.submit(() -> transfer(kv, accounts, transfers, random)));
       }
       for (Future<?> worker : running) {
-        Object unused = worker.get(100, TimeUnit.SECONDS);
+        var _ = worker.get(100, TimeUnit.SECONDS);
       }
     } finally {
       threads.shutdownNow();
@@ -358,15 +346,14 @@ class TransactTest {
   }
 
   private static void transactInVain(ReplicatedKv kv, ReplicatedKv other, AtomicInteger runs) {
-    Object unused =
+    Object _ =
         kv.withTimeout(Duration.ofMillis(700))
-            .transact(
-                tx -> {
-                  byte[] read = tx.get(bytes("k"));
-                  other.put(bytes("k"), bytes("v" + runs.incrementAndGet()));
-                  tx.put(bytes("other"), bytes("v"));
-                  return read;
-                });
+            .transact(tx -> {
+              byte[] read = tx.get(bytes("k"));
+              other.put(bytes("k"), bytes("v" + runs.incrementAndGet()));
+              tx.put(bytes("other"), bytes("v"));
+              return read;
+            });
   }
 
   /* Each moves money between two accounts, counts itself, and checks the sum that it sees. */
@@ -375,18 +362,17 @@ class TransactTest {
       int from = random.nextInt(accounts);
       int to = (from + 1 + random.nextInt(accounts - 1)) % accounts;
       long sum =
-          kv.transact(
-              tx -> {
-                long seen = 0;
-                for (KeyValue entry : tx.scan(KeyRange.prefix(bytes("account/")), accounts)) {
-                  seen += number(entry.value());
-                }
-                tx.put(account(from), bytes("" + (number(tx.get(account(from))) - 7)));
-                tx.put(account(to), bytes("" + (number(tx.get(account(to))) + 7)));
-                byte[] count = tx.get(bytes("transfers"));
-                tx.put(bytes("transfers"), bytes("" + (count == null ? 1 : number(count) + 1)));
-                return seen;
-              });
+          kv.transact(tx -> {
+            long seen = 0;
+            for (KeyValue entry : tx.scan(KeyRange.prefix(bytes("account/")), accounts)) {
+              seen += number(entry.value());
+            }
+            tx.put(account(from), bytes("" + (number(tx.get(account(from))) - 7)));
+            tx.put(account(to), bytes("" + (number(tx.get(account(to))) + 7)));
+            byte[] count = tx.get(bytes("transfers"));
+            tx.put(bytes("transfers"), bytes("" + (count == null ? 1 : number(count) + 1)));
+            return seen;
+          });
       assertThat(sum).isEqualTo(100L * accounts);
     }
     return true;

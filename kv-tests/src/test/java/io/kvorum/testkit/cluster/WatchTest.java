@@ -85,7 +85,7 @@ class WatchTest {
         }
       }
       for (KvNode node : List.of(leader, next)) {
-        var unused = node.checkpoint(Duration.ofSeconds(30));
+        var _ = node.checkpoint(Duration.ofSeconds(30));
         await().atMost(30, SECONDS).until(() -> node.logBacklog().firstIndex() > has + 1);
       }
       cluster.start(behind);

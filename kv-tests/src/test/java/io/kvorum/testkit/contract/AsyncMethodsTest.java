@@ -86,7 +86,7 @@ class AsyncMethodsTest {
     cluster = LocalCluster.start(folder, 1, StableLeader::patient);
     KvNode node = cluster.awaitLeader();
     for (String group : List.of("further", "left", "right")) {
-      var unused = node.groups().add(group, cluster.group()).awaitLeader(PATIENCE);
+      var _ = node.groups().add(group, cluster.group()).awaitLeader(PATIENCE);
     }
     node.groups().route(Routes.all("left").from(bytes("m/n"), "right"));
     client = KvorumClient.builder().seeds(cluster.address("n1")).requestTimeout(PATIENCE).start();
@@ -101,10 +101,9 @@ class AsyncMethodsTest {
                 .filter(type -> type != ForwardingKv.class) // each guarded store is one
                 .flatMap(type -> Stream.of(type.getDeclaredMethods()))
                 .filter(method -> Modifier.isPublic(method.getModifiers()))
-                .filter(
-                    method ->
-                        Future.class.isAssignableFrom(method.getReturnType())
-                            || CompletionStage.class.isAssignableFrom(method.getReturnType()))
+                .filter(method ->
+                    Future.class.isAssignableFrom(method.getReturnType())
+                        || CompletionStage.class.isAssignableFrom(method.getReturnType()))
                 .sorted(Comparator.comparing(Method::toString))
                 .toList();
   }
@@ -147,9 +146,8 @@ class AsyncMethodsTest {
             List.of(
                 map.computeAsync(unpaired, (key, value) -> value),
                 map.mergeAsync("k", unpaired, String::concat)))
-        .allSatisfy(
-            call ->
-                assertThatThrownBy(call::join).hasCauseInstanceOf(InvalidArgumentException.class));
+        .allSatisfy(call ->
+            assertThatThrownBy(call::join).hasCauseInstanceOf(InvalidArgumentException.class));
   }
 
   @TestFactory
@@ -182,14 +180,13 @@ class AsyncMethodsTest {
           }
         }
       }
-      transactions.forEach(
-          (name, end) -> {
-            Throwable thrown = catchThrowable(() -> end.get(1, TimeUnit.MINUTES));
-            assertThat(CompletableFuture.allOf(end)).as(name).isDone();
-            if (thrown != null) {
-              assertThat(thrown).as(name).hasCauseInstanceOf(UnavailableException.class);
-            }
-          });
+      transactions.forEach((name, end) -> {
+        Throwable thrown = catchThrowable(() -> end.get(1, TimeUnit.MINUTES));
+        assertThat(CompletableFuture.allOf(end)).as(name).isDone();
+        if (thrown != null) {
+          assertThat(thrown).as(name).hasCauseInstanceOf(UnavailableException.class);
+        }
+      });
     } finally {
       release.complete(true);
     }
@@ -199,12 +196,11 @@ class AsyncMethodsTest {
       throws InterruptedException {
     CountDownLatch free = new CountDownLatch(CallThreads.MOST);
     for (int i = 0; i < CallThreads.MOST; i++) {
-      var unused =
-          kv.transactAsync(
-              tx -> {
-                free.countDown();
-                return release.join();
-              });
+      var _ =
+          kv.transactAsync(tx -> {
+            free.countDown();
+            return release.join();
+          });
     }
     assertThat(free.await(1, TimeUnit.MINUTES)).as("all threads wait").isTrue();
   }
@@ -217,19 +213,18 @@ class AsyncMethodsTest {
   Stream<DynamicTest> everyCallOwnsItsArguments() {
     List<DynamicTest> tests = new ArrayList<>();
     stores()
-        .forEach(
-            (name, kv) -> {
-              for (Method method : methods.stream().filter(AsyncMethodsTest::isTried).toList()) {
-                for (boolean isGuarded : List.of(false, true)) {
-                  tests.add(
-                      dynamicTest(
-                          name + (isGuarded ? ", guarded: " : ": ") + method,
-                          () ->
-                              assertThat(new Call(kv, isGuarded, method).make(true))
-                                  .isEqualTo(new Call(kv, isGuarded, method).make(false))));
-                }
-              }
-            });
+        .forEach((name, kv) -> {
+          for (Method method : methods.stream().filter(AsyncMethodsTest::isTried).toList()) {
+            for (boolean isGuarded : List.of(false, true)) {
+              tests.add(
+                  dynamicTest(
+                      name + (isGuarded ? ", guarded: " : ": ") + method,
+                      () ->
+                          assertThat(new Call(kv, isGuarded, method).make(true))
+                              .isEqualTo(new Call(kv, isGuarded, method).make(false))));
+            }
+          }
+        });
     return tests.stream();
   }
 
@@ -373,16 +368,14 @@ class AsyncMethodsTest {
 
   /* Without timestamps, which differ from call to call. */
   private static String show(@Nullable Object result) {
-    if (result instanceof byte[] bytes) {
-      return new String(bytes, UTF_8);
-    } else if (result instanceof List<?> list) {
-      return list.stream().map(AsyncMethodsTest::show).toList().toString();
-    } else if (result instanceof KeyValue entry) {
-      return show(entry.key()) + "=" + show(entry.value());
-    } else if (result instanceof UpdateResult update) {
-      return update.isApplied() + " " + update.numbers();
-    }
-    return result instanceof Commit || result instanceof Long ? "done" : String.valueOf(result);
+    return switch (result) {
+      case byte[] bytes -> new String(bytes, UTF_8);
+      case List<?> list -> list.stream().map(AsyncMethodsTest::show).toList().toString();
+      case KeyValue entry -> show(entry.key()) + "=" + show(entry.value());
+      case UpdateResult update -> update.isApplied() + " " + update.numbers();
+      case null, default ->
+          result instanceof Commit || result instanceof Long ? "done" : String.valueOf(result);
+    };
   }
 
   private static byte[] bytes(String text) {

@@ -83,11 +83,10 @@ final class BrokenOffReadsTest {
   private void race(Runnable close, long nanos, ThrowingCallable read, Class<?> refusal) {
     long delay = random.nextLong(nanos);
     CompletableFuture<?> closed =
-        inThread(
-            () -> {
-              LockSupport.parkNanos(delay);
-              close.run();
-            });
+        inThread(() -> {
+          LockSupport.parkNanos(delay);
+          close.run();
+        });
     Throwable thrown = catchThrowable(read);
     closed.join();
     if (thrown != null) {
@@ -97,41 +96,39 @@ final class BrokenOffReadsTest {
 
   @Test
   void aCursorThatAnotherThreadClosesDoesNotEndEarly() {
-    stores.forEach(
-        kv -> {
-          fill(kv);
-          for (int i = 0; i < 5 * RACES; i++) {
-            MvccCursor cursor = kv.openCursor(RANGE);
-            race(
-                cursor::close,
-                TimeUnit.MILLISECONDS.toNanos(3),
-                () -> {
-                  int keys = 0;
-                  for (; cursor.next(); keys++) {
-                    assertThat(cursor.value()).isEqualTo(bytes("m/" + (4_500 + keys)));
-                  }
-                  assertThat(keys).isEqualTo(KEYS);
-                },
-                IllegalStateException.class);
-          }
-        });
+    stores.forEach(kv -> {
+      fill(kv);
+      for (int i = 0; i < 5 * RACES; i++) {
+        MvccCursor cursor = kv.openCursor(RANGE);
+        race(
+            cursor::close,
+            TimeUnit.MILLISECONDS.toNanos(3),
+            () -> {
+              int keys = 0;
+              for (; cursor.next(); keys++) {
+                assertThat(cursor.value()).isEqualTo(bytes("m/" + (4_500 + keys)));
+              }
+              assertThat(keys).isEqualTo(KEYS);
+            },
+            IllegalStateException.class);
+      }
+    });
   }
 
   @Test
   void norDoesALargeValue() {
     GeneratedValue large = new GeneratedValue(1, 17 << 20);
-    stores.forEach(
-        kv -> {
-          kv.putStream(bytes("large"), large.stream());
-          for (int i = 0; i < RACES; i++) {
-            LargeValue value = requireNonNull(kv.openStream(bytes("large")));
-            race(
-                value::close,
-                TimeUnit.MILLISECONDS.toNanos(30),
-                () -> large.check(value),
-                IOException.class);
-          }
-        });
+    stores.forEach(kv -> {
+      kv.putStream(bytes("large"), large.stream());
+      for (int i = 0; i < RACES; i++) {
+        LargeValue value = requireNonNull(kv.openStream(bytes("large")));
+        race(
+            value::close,
+            TimeUnit.MILLISECONDS.toNanos(30),
+            () -> large.check(value),
+            IOException.class);
+      }
+    });
   }
 
   /* Returns the exception of an iterator's step in an interrupted thread. */
@@ -139,12 +136,11 @@ final class BrokenOffReadsTest {
     found.add(items.next());
     Thread.currentThread().interrupt();
     Throwable thrown =
-        catchThrowable(
-            () -> {
-              while (items.hasNext()) {
-                found.add(items.next());
-              }
-            });
+        catchThrowable(() -> {
+          while (items.hasNext()) {
+            found.add(items.next());
+          }
+        });
     assertThat(Thread.interrupted()).isTrue();
     assertThat(thrown).isInstanceOf(UnavailableException.class);
     return thrown;
@@ -152,22 +148,20 @@ final class BrokenOffReadsTest {
 
   @Test
   void anIteratorGoesOnAfterAnInterruptOrRefusesTo() {
-    stores.forEach(
-        kv -> {
-          Table<Integer, Row> table =
-              Table.builder("rows", Row.class, "id", Integer.class).index("half", "half").open(kv);
-          List<Row> rows =
-              IntStream.range(0, KEYS).mapToObj(id -> new Row(id, 2 * id / KEYS)).toList();
-          table.putAll(rows);
-          KvListing<Row> indexed = table.entriesBy("half").map(KvEntry::getValue);
-          for (KvListing<Row> listing : List.of(table.entries().map(KvEntry::getValue), indexed)) {
-            Iterator<Row> items = listing.stream().iterator();
-            List<Row> found = new ArrayList<>();
-            interruptAfterFirst(items, found);
-            items.forEachRemaining(found::add);
-            assertThat(found).isEqualTo(rows);
-          }
-        });
+    stores.forEach(kv -> {
+      Table<Integer, Row> table =
+          Table.builder("rows", Row.class, "id", Integer.class).index("half", "half").open(kv);
+      List<Row> rows = IntStream.range(0, KEYS).mapToObj(id -> new Row(id, 2 * id / KEYS)).toList();
+      table.putAll(rows);
+      KvListing<Row> indexed = table.entriesBy("half").map(KvEntry::getValue);
+      for (KvListing<Row> listing : List.of(table.entries().map(KvEntry::getValue), indexed)) {
+        Iterator<Row> items = listing.stream().iterator();
+        List<Row> found = new ArrayList<>();
+        interruptAfterFirst(items, found);
+        items.forEachRemaining(found::add);
+        assertThat(found).isEqualTo(rows);
+      }
+    });
     Table<Integer, Row> remote =
         Table.builder("rows", Row.class, "id", Integer.class)
             .index("half", "half")

@@ -72,12 +72,11 @@ final class ClassLoadersTest {
     seen.put(
         "body",
         awaited(
-            kv.transactAsync(
-                tx -> {
-                  tx.put(EveryStore.bytes("k"), EveryStore.bytes("v"));
-                  tx.onCommit(commit -> onCommit.complete(loader()));
-                  return loader();
-                })));
+            kv.transactAsync(tx -> {
+              tx.put(EveryStore.bytes("k"), EveryStore.bytes("v"));
+              tx.onCommit(commit -> onCommit.complete(loader()));
+              return loader();
+            })));
     seen.put("onCommit", awaited(onCommit));
     KvMap<String, String> map = kv.map("m/", Codec.utf8(), Codec.utf8());
     map.put("a", "loaded");
@@ -97,7 +96,7 @@ final class ClassLoadersTest {
         Lease waiter = Lease.open(kv, WAIT)) {
       HeldLock held = holder.lock("lock", WAIT);
       CompletableFuture<ClassLoader> inDependent = new CompletableFuture<>();
-      var unused = waiter.lockAsync("lock", WAIT).thenRun(() -> inDependent.complete(loader()));
+      var _ = waiter.lockAsync("lock", WAIT).thenRun(() -> inDependent.complete(loader()));
       held.close();
       seen.put("lock", awaited(inDependent));
     }

@@ -65,13 +65,13 @@ class ConcurrentMapSuiteTest {
     return cases(suite);
   }
 
+  @SuppressWarnings("JdkObsolete")
   private static Stream<DynamicNode> cases(TestSuite suite) {
     return Collections.list(suite.tests()).stream()
-        .map(
-            test ->
-                test instanceof TestSuite inner
-                    ? DynamicContainer.dynamicContainer(inner.getName(), cases(inner))
-                    : DynamicTest.dynamicTest(test.toString(), ((TestCase) test)::runBare));
+        .map(test ->
+            test instanceof TestSuite inner
+                ? DynamicContainer.dynamicContainer(inner.getName(), cases(inner))
+                : DynamicTest.dynamicTest(test.toString(), ((TestCase) test)::runBare));
   }
 
   /** Each map has a prefix of its own. */

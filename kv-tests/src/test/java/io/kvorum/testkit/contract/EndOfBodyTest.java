@@ -107,13 +107,12 @@ class EndOfBodyTest {
   @Test
   void aFollowerThrowsNothingFromBeforeAnAcknowledgedWrite() {
     for (Supplier<Throwable> kind : THROWABLES) {
-      WAYS.forEach(
-          (name, way) -> {
-            for (int i = 0; i < 3; i++) {
-              long acknowledged = leader().kv().counter("a").increment();
-              way.accept(follower().kv(), tx -> raiseIf(number(tx.get(A)) < acknowledged, kind));
-            }
-          });
+      WAYS.forEach((name, way) -> {
+        for (int i = 0; i < 3; i++) {
+          long acknowledged = leader().kv().counter("a").increment();
+          way.accept(follower().kv(), tx -> raiseIf(number(tx.get(A)) < acknowledged, kind));
+        }
+      });
       KvMap<String, Long> map = follower().kv().map("m/", Codec.utf8(), Codec.int64());
       long acknowledged = leader().kv().counter("m/n").increment();
       map.compute(
@@ -130,20 +129,19 @@ class EndOfBodyTest {
     for (ReplicatedKv kv :
         List.of(leader().groups().sharded(), follower().groups().sharded(), client.sharded())) {
       for (Supplier<Throwable> kind : THROWABLES) {
-        WAYS.forEach(
-            (name, way) -> {
-              AtomicBoolean isFirst = new AtomicBoolean(true);
-              way.accept(
-                  kv,
-                  tx -> {
-                    long left = number(tx.get(A));
-                    if (isFirst.getAndSet(false)) {
-                      List<Update> transfer = List.of(Update.add(A, 1), Update.add(Z, -1));
-                      inThread(() -> kv.write(List.of(), transfer)).join();
-                    }
-                    raiseIf(left + number(tx.get(Z)) != 0, kind);
-                  });
-            });
+        WAYS.forEach((name, way) -> {
+          AtomicBoolean isFirst = new AtomicBoolean(true);
+          way.accept(
+              kv,
+              tx -> {
+                long left = number(tx.get(A));
+                if (isFirst.getAndSet(false)) {
+                  List<Update> transfer = List.of(Update.add(A, 1), Update.add(Z, -1));
+                  inThread(() -> kv.write(List.of(), transfer)).join();
+                }
+                raiseIf(left + number(tx.get(Z)) != 0, kind);
+              });
+        });
       }
     }
   }
@@ -159,9 +157,8 @@ class EndOfBodyTest {
               tx.put(key, key);
               raiseIf(tx.get(key) != null && tx.scan(KeyRange.all(), 9) != null, () -> thrown);
             };
-        WAYS.forEach(
-            (name, way) ->
-                assertThat(catchThrowable(() -> way.accept(kv, body))).as(name).isSameAs(thrown));
+        WAYS.forEach((name, way) ->
+            assertThat(catchThrowable(() -> way.accept(kv, body))).as(name).isSameAs(thrown));
       }
       assertThat(kv.get(key)).isNull();
     }
@@ -194,12 +191,11 @@ class EndOfBodyTest {
       long acknowledged = leader().kv().counter("a").increment();
       follower()
           .kv()
-          .transact(
-              tx -> {
-                boolean isStale = number(tx.get(A)) < acknowledged;
-                tx.put("expiring".getBytes(UTF_8), Z, isStale ? 1 : 0); // an expiry that is over
-                return true;
-              });
+          .transact(tx -> {
+            boolean isStale = number(tx.get(A)) < acknowledged;
+            tx.put("expiring".getBytes(UTF_8), Z, isStale ? 1 : 0); // an expiry that is over
+            return true;
+          });
     }
   }
 
@@ -253,18 +249,17 @@ class EndOfBodyTest {
           Throwable thrown = kind.get();
           Consumer<Transaction> body =
               tx -> {
-                long unused = number(tx.get(A)) + number(tx.get(Z));
+                var _ = number(tx.get(A)) + number(tx.get(Z));
                 haveRead.countDown();
                 raiseIf(isCutOff.join(), () -> thrown);
               };
           ReplicatedKv kv = store.withTimeout(Duration.ofSeconds(5));
           calls.add(
-              inThread(
-                  () -> {
-                    Throwable end = catchThrowable(() -> way.accept(kv, body));
-                    assertThat(end).isInstanceOf(UnavailableException.class);
-                    assertThat(end.getSuppressed()).containsExactly(thrown);
-                  }));
+              inThread(() -> {
+                Throwable end = catchThrowable(() -> way.accept(kv, body));
+                assertThat(end).isInstanceOf(UnavailableException.class);
+                assertThat(end.getSuppressed()).containsExactly(thrown);
+              }));
         }
       }
     }

@@ -48,15 +48,14 @@ final class EveryStore implements AutoCloseable {
     stores.put("client", client.kv());
     stores.put("sharded node", cluster.awaitLeader().groups().sharded());
     stores.put("sharded client", client.sharded());
-    stores.forEach(
-        (name, kv) -> {
-          kv.deletePrefix(new byte[0]);
-          try {
-            test.accept(kv);
-          } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("on the " + name + ": " + e, e);
-          }
-        });
+    stores.forEach((name, kv) -> {
+      kv.deletePrefix(new byte[0]);
+      try {
+        test.accept(kv);
+      } catch (AssertionError | RuntimeException e) {
+        throw new AssertionError("on the " + name + ": " + e, e);
+      }
+    });
   }
 
   /** Runs a task in a new thread, which may write while a body runs in this one. */

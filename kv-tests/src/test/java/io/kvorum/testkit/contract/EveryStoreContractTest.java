@@ -77,17 +77,16 @@ class EveryStoreContractTest {
         Stream.concat(ShardedKvContractTest.GROUPS.stream(), Stream.of(FURTHER, OF_NODES))
             .toList()) {
       for (KvNode node : cluster.running()) {
-        var unused = node.groups().add(group, cluster.group());
+        var _ = node.groups().add(group, cluster.group());
       }
     }
     clients =
         Stream.of("n1", "n2")
-            .map(
-                seed ->
-                    KvorumClient.builder()
-                        .seeds(cluster.address(seed))
-                        .requestTimeout(PATIENCE)
-                        .start())
+            .map(seed ->
+                KvorumClient.builder()
+                    .seeds(cluster.address(seed))
+                    .requestTimeout(PATIENCE)
+                    .start())
             .toList();
     ShardedKvContractTest.route(cluster);
   }
@@ -119,11 +118,10 @@ class EveryStoreContractTest {
     return begin(
         store,
         ReplicatedKvContract.promises().stream()
-            .map(
-                promise ->
-                    dynamicTest(
-                        store + ": " + promise.words(),
-                        () -> promise.check(replicas, store + "/" + promise.words() + "/"))));
+            .map(promise ->
+                dynamicTest(
+                    store + ": " + promise.words(),
+                    () -> promise.check(replicas, store + "/" + promise.words() + "/"))));
   }
 
   /* The promises mostly wait, and these stores share no keys. So each store has a thread. */
@@ -220,20 +218,19 @@ class EveryStoreContractTest {
       times.accept(
           Call.TRANSACTION,
           () ->
-              kv.transact(
-                  tx -> {
-                    byte[] unused = tx.get(key);
-                    if (isFirstRun.getAndSet(false)) { // from another thread, which may write
-                      times.accept(
-                          Call.PUT,
-                          () ->
-                              CompletableFuture.runAsync(
-                                      () -> kv.put(key, key), task -> new Thread(task).start())
-                                  .join());
-                    }
-                    tx.put(key, key);
-                    return true;
-                  }));
+              kv.transact(tx -> {
+                var _ = tx.get(key);
+                if (isFirstRun.getAndSet(false)) { // from another thread, which may write
+                  times.accept(
+                      Call.PUT,
+                      () ->
+                          CompletableFuture.runAsync(
+                                  () -> kv.put(key, key), task -> new Thread(task).start())
+                              .join());
+                }
+                tx.put(key, key);
+                return true;
+              }));
       assertThat(store.counts().get())
           .isEqualTo(new NodeStatistics.Transactions(before.conflicts() + 1, before.retries() + 1));
       await().atMost(PATIENCE).until(() -> told.size() >= expected.size());

@@ -32,7 +32,7 @@ class FarGroupsContractTest {
     String[] members = cluster.group().split(",", -1);
     for (int i = 0; i < members.length; i++) {
       KvNode node = cluster.node("n" + (i + 1));
-      var unused = node.groups().add(ShardedKvContractTest.GROUPS.get(i), members[i]);
+      var _ = node.groups().add(ShardedKvContractTest.GROUPS.get(i), members[i]);
     }
     ShardedKvContractTest.route(cluster);
   }

@@ -4,7 +4,6 @@ package io.kvorum.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.KeyRange;
@@ -70,7 +69,7 @@ final class FeedCopyTest {
     void catchUp(ReplicatedKv kv) {
       Map<String, String> stored =
           map(kv).stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-      try (BackgroundTask unused = map(kv).feed(this)) {
+      try (var _ = map(kv).feed(this)) {
         await().atMost(PATIENCE).until(() -> entries.equals(stored));
       }
     }
@@ -88,13 +87,12 @@ final class FeedCopyTest {
     String padding = "x".repeat(4_000);
     for (int batch = 0; batch < 10; batch++) {
       String name = padding + batch + "-";
-      kv.transact(
-          tx -> {
-            for (int i = 0; i < 1_000; i++) {
-              map(kv).in(tx).put(name + i, "", Duration.ofHours(i == 0 ? 3 : 1));
-            }
-            return null;
-          });
+      kv.transact(tx -> {
+        for (int i = 0; i < 1_000; i++) {
+          map(kv).in(tx).put(name + i, "", Duration.ofHours(i == 0 ? 3 : 1));
+        }
+        return null;
+      });
     }
     copy.catchUp(kv);
     clock.advance(Duration.ofHours(2));
@@ -115,7 +113,7 @@ final class FeedCopyTest {
             super.reload(Stream.empty(), at);
           }
         };
-    try (BackgroundTask unused = map(kv).feed(cache)) {
+    try (var _ = map(kv).feed(cache)) {
       await().atMost(PATIENCE).until(() -> cache.position > 0);
       cache.entries.put("tea", "10");
       map(kv).put("milk", "2");
@@ -139,7 +137,7 @@ final class FeedCopyTest {
     try (LocalCluster cluster = LocalCluster.start(disks, replicas)) {
       KvNode first = cluster.awaitLeader();
       if (isSpread) {
-        var unused = first.groups().add("right", cluster.group()).awaitLeader(PATIENCE);
+        var _ = first.groups().add("right", cluster.group()).awaitLeader(PATIENCE);
         first.groups().route(Routes.all(KvGroups.FIRST));
         first.groups().move(KeyRange.from(Codec.utf8().encode("m/n")), "right", PATIENCE);
       }

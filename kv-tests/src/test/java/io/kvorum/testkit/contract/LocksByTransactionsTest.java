@@ -67,16 +67,13 @@ class LocksByTransactionsTest {
             Map.entry("transactions", List.of(plain)),
             Map.entry("transactions, then the log", List.of(plain, log)),
             Map.entry("the log, then transactions", List.of(log, plain)))
-        .flatMap(
-            stores ->
-                LockPromises.all().stream()
-                    .filter(promise -> stores.getValue().size() == 1 || !isOfOrder(promise))
-                    .map(
-                        promise -> {
-                          String name = stores.getKey() + ": " + promise.words();
-                          return dynamicTest(
-                              name, () -> promise.check(stores.getValue(), name + "/"));
-                        }));
+        .flatMap(stores ->
+            LockPromises.all().stream()
+                .filter(promise -> stores.getValue().size() == 1 || !isOfOrder(promise))
+                .map(promise -> {
+                  String name = stores.getKey() + ": " + promise.words();
+                  return dynamicTest(name, () -> promise.check(stores.getValue(), name + "/"));
+                }));
   }
 
   /* The log serves its own claims first. */

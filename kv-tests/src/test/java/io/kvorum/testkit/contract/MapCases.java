@@ -150,7 +150,7 @@ abstract class MapCases {
     KvNode node = cluster.awaitLeader();
     isSpread = spread;
     if (spread) {
-      var unused = node.groups().add("right", cluster.group()).awaitLeader(PATIENCE);
+      var _ = node.groups().add("right", cluster.group()).awaitLeader(PATIENCE);
       node.groups().route(Routes.all(KvGroups.FIRST));
       node.groups().move(KeyRange.from(TEXT.encode("m/b")), "right", PATIENCE);
     }
@@ -183,44 +183,42 @@ abstract class MapCases {
     numbers.putAll(model);
 
     for (int taken : List.of(1, 64, 65, 600)) {
-      kv.transact(
-          tx -> {
-            Runnable writes =
-                () -> {
-                  for (String key : Stream.generate(anyKey).limit(90).toList()) {
-                    switch (random.nextInt(3)) {
-                      case 0 -> numbers.in(tx).put(key, model.merge(key, 5L, Long::sum));
-                      case 1 -> {
-                        tx.delete(TEXT.encode("m/" + key));
-                        model.remove(key);
-                      }
-                      default -> {
-                        tx.update(Update.add(TEXT.encode("m/" + key), 7));
-                        model.merge(key, 7L, Long::sum);
-                      }
-                    }
+      kv.transact(tx -> {
+        Runnable writes =
+            () -> {
+              for (String key : Stream.generate(anyKey).limit(90).toList()) {
+                switch (random.nextInt(3)) {
+                  case 0 -> numbers.in(tx).put(key, model.merge(key, 5L, Long::sum));
+                  case 1 -> {
+                    tx.delete(TEXT.encode("m/" + key));
+                    model.remove(key);
                   }
-                };
-            writes.run();
-            List<String> expected =
-                (reverse ? model.descendingMap() : model)
-                    .entrySet().stream().map(Object::toString).toList();
-            var entries = reverse ? numbers.in(tx).entries().reverse() : numbers.in(tx).entries();
-            List<String> seen = new ArrayList<>();
-            entries.stream()
-                .forEach(
-                    entry -> {
-                      seen.add(entry.getKey() + "=" + entry.getValue());
-                      if (seen.size() == taken) {
-                        writes.run();
-                        assertThat(numbers.in(tx).keys().from("c").stream().findFirst())
-                            .contains(model.ceilingKey("c"));
-                        writes.run();
-                      }
-                    });
-            assertThat(seen).isEqualTo(expected);
-            return null;
-          });
+                  default -> {
+                    tx.update(Update.add(TEXT.encode("m/" + key), 7));
+                    model.merge(key, 7L, Long::sum);
+                  }
+                }
+              }
+            };
+        writes.run();
+        List<String> expected =
+            (reverse ? model.descendingMap() : model)
+                .entrySet().stream().map(Object::toString).toList();
+        var entries = reverse ? numbers.in(tx).entries().reverse() : numbers.in(tx).entries();
+        List<String> seen = new ArrayList<>();
+        entries.stream()
+            .forEach(entry -> {
+              seen.add(entry.getKey() + "=" + entry.getValue());
+              if (seen.size() == taken) {
+                writes.run();
+                assertThat(numbers.in(tx).keys().from("c").stream().findFirst())
+                    .contains(model.ceilingKey("c"));
+                writes.run();
+              }
+            });
+        assertThat(seen).isEqualTo(expected);
+        return null;
+      });
     }
   }
 
@@ -352,15 +350,14 @@ abstract class MapCases {
   @Test
   void aTransactionListsItsOwnWrites() {
     KvMap<Usage, String> map = usage(300, "ann", "bob");
-    kv.transact(
-        tx -> {
-          map.in(tx).remove(new Usage("ann", 0));
-          map.in(tx).put(new Usage("ann", 300), "", Duration.ofDays(1));
-          assertLists(map.in(tx).keys().under("ann"), usages("ann", 1, 301));
-          assertThat(map.in(tx).size()).isEqualTo(600);
-          assertThat(map.in(tx).expiryOf(new Usage("ann", 300))).isPresent();
-          return true;
-        });
+    kv.transact(tx -> {
+      map.in(tx).remove(new Usage("ann", 0));
+      map.in(tx).put(new Usage("ann", 300), "", Duration.ofDays(1));
+      assertLists(map.in(tx).keys().under("ann"), usages("ann", 1, 301));
+      assertThat(map.in(tx).size()).isEqualTo(600);
+      assertThat(map.in(tx).expiryOf(new Usage("ann", 300))).isPresent();
+      return true;
+    });
   }
 
   @Test
@@ -368,21 +365,19 @@ abstract class MapCases {
     KvMap<Usage, String> map = usage(300, "ann", "bob");
     for (int step : List.of(1000, -1000)) {
       List<Usage> seen =
-          kv.transact(
-              tx -> {
-                List<Usage> moved = new ArrayList<>();
-                KvListing<Usage> keys = map.in(tx).keys();
-                (step > 0 ? keys : keys.reverse())
-                    .stream()
-                        .limit(601)
-                        .forEach(
-                            key -> {
-                              map.in(tx).remove(key);
-                              map.in(tx).put(new Usage(key.tenant(), key.number() + step), "");
-                              moved.add(key);
-                            });
-                return moved;
-              });
+          kv.transact(tx -> {
+            List<Usage> moved = new ArrayList<>();
+            KvListing<Usage> keys = map.in(tx).keys();
+            (step > 0 ? keys : keys.reverse())
+                .stream()
+                    .limit(601)
+                    .forEach(key -> {
+                      map.in(tx).remove(key);
+                      map.in(tx).put(new Usage(key.tenant(), key.number() + step), "");
+                      moved.add(key);
+                    });
+            return moved;
+          });
       assertThat(seen.size()).isEqualTo(600);
     }
     assertLists(map.keys().under("bob"), usages("bob", 0, 300));
@@ -401,12 +396,11 @@ abstract class MapCases {
             tx -> texts.keys().page(null, 1).items().isEmpty())) {
       texts.clear();
       Runnable rival = once(() -> texts.put("c", ""));
-      kv.transact(
-          tx -> {
-            texts.in(tx).put("a", read.apply(tx) ? "alone" : "second");
-            rival.run();
-            return true;
-          });
+      kv.transact(tx -> {
+        texts.in(tx).put("a", read.apply(tx) ? "alone" : "second");
+        rival.run();
+        return true;
+      });
       assertThat(texts.get("a")).isEqualTo("second");
     }
   }
@@ -414,12 +408,11 @@ abstract class MapCases {
   @Test
   void aCounterThatIsReadWithOptionsIsNotChecked() {
     Runnable rival = once(() -> kv.counter("m/c").increment());
-    kv.transact(
-        tx -> {
-          texts.in(tx).put("a", "" + kv.counter("m/c").get(ReadOptions.linearizable()));
-          rival.run();
-          return true;
-        });
+    kv.transact(tx -> {
+      texts.in(tx).put("a", "" + kv.counter("m/c").get(ReadOptions.linearizable()));
+      rival.run();
+      return true;
+    });
     assertThat(texts.get("a")).isEqualTo("0");
     assertThat(kv.counter("m/c").get(ReadOptions.linearizable())).isOne();
   }
@@ -522,16 +515,15 @@ abstract class MapCases {
     KvMap<String, BigDecimal[]> map =
         map(CENTS.as(amount -> new BigDecimal[] {amount}, box -> box[0]));
     texts.put("balance", "1");
-    kv.transact(
-        tx ->
-            map.in(tx)
-                .merge(
-                    "balance",
-                    new BigDecimal[] {BigDecimal.TEN},
-                    (found, given) -> {
-                      map(CENTS).in(tx).merge("total", given[0], BigDecimal::add);
-                      return new BigDecimal[] {found[0].add(given[0])};
-                    }));
+    kv.transact(tx ->
+        map.in(tx)
+            .merge(
+                "balance",
+                new BigDecimal[] {BigDecimal.TEN},
+                (found, given) -> {
+                  map(CENTS).in(tx).merge("total", given[0], BigDecimal::add);
+                  return new BigDecimal[] {found[0].add(given[0])};
+                }));
     assertThat(texts.asMap().values()).containsExactly("11.00", "10.00");
   }
 
@@ -561,11 +553,10 @@ abstract class MapCases {
     texts.putAll(Map.of("a", "1", "a2", "1", "current", "1.00"));
     texts.put("expiring", "1", Duration.ofDays(1));
     Runnable rival =
-        once(
-            () -> {
-              texts.put("a", "2");
-              texts.remove("a2");
-            });
+        once(() -> {
+          texts.put("a", "2");
+          texts.remove("a2");
+        });
     Codec<BigDecimal> racing =
         CENTS.as(
             amount -> amount,
@@ -891,7 +882,7 @@ abstract class MapCases {
     texts.remove("b");
     texts.put("c", "free");
     texts.put("c", "2", Duration.ofDays(1));
-    try (BackgroundTask unused = receiver.start()) {
+    try (var _ = receiver.start()) {
       receiver.awaitCalls("b removed", "c?", "c=2 expires");
       kv.deletePrefix(TEXT.encode("m/c"));
       texts.put("c", "3");
@@ -904,7 +895,7 @@ abstract class MapCases {
     Receiver receiver = new Receiver();
     kv.putStream(TEXT.encode("m/a"), new ByteArrayInputStream(new byte[1 << 20]));
     texts.put("c", "1");
-    try (BackgroundTask unused = receiver.start()) {
+    try (var _ = receiver.start()) {
       receiver.awaitCalls("reload [a?, c=1]");
       kv.transact(tx -> tx.copy(TEXT.encode("m/a"), TEXT.encode("m/a2")));
       receiver.awaitCalls("a2?");
@@ -925,7 +916,7 @@ abstract class MapCases {
     Duration life = Duration.ofSeconds(2);
     Receiver receiver = new Receiver();
     texts.put("a", "1", life);
-    try (BackgroundTask unused = receiver.start()) {
+    try (var _ = receiver.start()) {
       receiver.awaitCalls("reload [a=1 expires]");
       texts.put("b", "1", life);
       texts.put("b", "2");
@@ -937,7 +928,7 @@ abstract class MapCases {
     }
     await().atMost(PATIENCE).until(() -> texts.get("c") == null);
     texts.put("c", "3");
-    try (BackgroundTask unused = receiver.start()) {
+    try (var _ = receiver.start()) {
       receiver.awaitCalls("a removed", "c=3");
     }
   }
@@ -952,22 +943,21 @@ abstract class MapCases {
     assertThat(texts.keys().page(token, 9).items()).as("no older state").containsExactly("c");
 
     Receiver running = new Receiver();
-    try (BackgroundTask unused = running.start()) {
+    try (var _ = running.start()) {
       running.awaitCalls("reload [a=1, c=3]");
       ReadOptions loaded = ReadOptions.at(running.position);
       await()
           .atMost(PATIENCE.multipliedBy(3))
           .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(
-              () -> {
-                kv.counter("elsewhere").increment();
-                assertThatThrownBy(() -> texts.get("a", loaded))
-                    .isInstanceOf(ReadTimestampCompactedException.class);
-              });
+          .untilAsserted(() -> {
+            kv.counter("elsewhere").increment();
+            assertThatThrownBy(() -> texts.get("a", loaded))
+                .isInstanceOf(ReadTimestampCompactedException.class);
+          });
     }
     assertThat(texts.keys().page(token, 9).items()).containsExactly("c");
     try (BackgroundTask unusedLate = stopped.start();
-        BackgroundTask unused = running.start()) {
+        var _ = running.start()) {
       stopped.awaitCalls("reload [a=1, c=3]");
       texts.put("d", "4");
       stopped.awaitCalls("d=4");

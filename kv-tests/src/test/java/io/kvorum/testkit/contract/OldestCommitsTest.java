@@ -69,6 +69,7 @@ final class OldestCommitsTest {
   }
 
   /* Runs a call while two threads repeat a step. A step that fails fails the test. */
+  @SuppressWarnings("DistinctVarargsChecker")
   private static void beside(IntConsumer step, long pauseMillis, Runnable call) {
     AtomicBoolean isOver = new AtomicBoolean();
     AtomicInteger steps = new AtomicInteger();
@@ -97,14 +98,13 @@ final class OldestCommitsTest {
         rival,
         bodyMillis / 3,
         () ->
-            kv.transact(
-                tx -> {
-                  assertThat(runs.incrementAndGet()).as("runs").isLessThan(15);
-                  read.accept(tx);
-                  pause(bodyMillis);
-                  tx.put(bytes("total"), bytes(""));
-                  return true;
-                }));
+            kv.transact(tx -> {
+              assertThat(runs.incrementAndGet()).as("runs").isLessThan(15);
+              read.accept(tx);
+              pause(bodyMillis);
+              tx.put(bytes("total"), bytes(""));
+              return true;
+            }));
     assertThat(runs).as("the rivals have won at first").hasValueGreaterThan(1);
   }
 
@@ -126,38 +126,32 @@ final class OldestCommitsTest {
 
   @Test
   void soDoesABodyThatReadsAnotherKeyInEachRun() {
-    stores.forEach(
-        kv -> {
-          AtomicInteger hot = new AtomicInteger();
-          IntConsumer rival =
-              i -> kv.transact(tx -> map(kv).in(tx).merge(ACCOUNTS.get(hot.get()), 1L, Long::sum));
-          commitsBeside(
-              kv, rival, 300, tx -> map(kv).in(tx).get(ACCOUNTS.get(hot.incrementAndGet())));
-        });
+    stores.forEach(kv -> {
+      AtomicInteger hot = new AtomicInteger();
+      IntConsumer rival =
+          i -> kv.transact(tx -> map(kv).in(tx).merge(ACCOUNTS.get(hot.get()), 1L, Long::sum));
+      commitsBeside(kv, rival, 300, tx -> map(kv).in(tx).get(ACCOUNTS.get(hot.incrementAndGet())));
+    });
   }
 
   @Test
   void aCallThatLosesToPlainWritesLetsYoungerTransactionsThrough() {
-    stores.forEach(
-        kv -> {
-          AtomicInteger runs = new AtomicInteger();
-          List<CompletableFuture<?>> younger = new ArrayList<>();
-          kv.transact(
-              tx -> {
-                assertThat(runs.incrementAndGet()).isLessThan(50);
-                tx.put(
-                    bytes("total"),
-                    Codec.int32().encode(map(kv).in(tx).entries("1", "3", 9).size()));
-                if (runs.get() == 5) {
-                  younger.add(inThread(() -> map(kv).merge("2", 1L, Long::sum)));
-                }
-                if (younger.stream().noneMatch(CompletableFuture::isDone)) {
-                  inThread(() -> map(kv).put("1", 1L)).join();
-                }
-                return true;
-              });
-          assertThat(younger.get(0)).isCompleted();
-        });
+    stores.forEach(kv -> {
+      AtomicInteger runs = new AtomicInteger();
+      List<CompletableFuture<?>> younger = new ArrayList<>();
+      kv.transact(tx -> {
+        assertThat(runs.incrementAndGet()).isLessThan(50);
+        tx.put(bytes("total"), Codec.int32().encode(map(kv).in(tx).entries("1", "3", 9).size()));
+        if (runs.get() == 5) {
+          younger.add(inThread(() -> map(kv).merge("2", 1L, Long::sum)));
+        }
+        if (younger.stream().noneMatch(CompletableFuture::isDone)) {
+          inThread(() -> map(kv).put("1", 1L)).join();
+        }
+        return true;
+      });
+      assertThat(younger.get(0)).isCompleted();
+    });
   }
 
   @ParameterizedTest
@@ -201,17 +195,16 @@ final class OldestCommitsTest {
 
   @Test
   void theFirstCallsOfASequenceShareTheirBlocks() {
-    stores.forEach(
-        kv -> {
-          Sequence ids = kv.sequence("ids", 16);
-          Set<Long> numbers = ConcurrentHashMap.newKeySet();
-          Stream.generate(() -> inThread(() -> numbers.add(ids.next())))
-              .limit(64)
-              .toList()
-              .forEach(CompletableFuture::join);
-          assertThat(numbers).hasSize(64).allMatch(number -> number >= 1 && number <= 64);
-          assertThat(kv.counter("ids").get()).isEqualTo(64);
-        });
+    stores.forEach(kv -> {
+      Sequence ids = kv.sequence("ids", 16);
+      Set<Long> numbers = ConcurrentHashMap.newKeySet();
+      Stream.generate(() -> inThread(() -> numbers.add(ids.next())))
+          .limit(64)
+          .toList()
+          .forEach(CompletableFuture::join);
+      assertThat(numbers).hasSize(64).allMatch(number -> number >= 1 && number <= 64);
+      assertThat(kv.counter("ids").get()).isEqualTo(64);
+    });
   }
 
   @Test

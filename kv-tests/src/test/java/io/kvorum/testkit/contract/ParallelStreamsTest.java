@@ -76,12 +76,11 @@ final class ParallelStreamsTest {
 
     /** Adds a key and a row. */
     void change(int step) {
-      kv.transact(
-          tx -> {
-            map.in(tx).put(String.valueOf(6_000 + step), (long) step);
-            table.in(tx).put(new Row(ENTRIES + step, "b", step));
-            return null;
-          });
+      kv.transact(tx -> {
+        map.in(tx).put(String.valueOf(6_000 + step), (long) step);
+        table.in(tx).put(new Row(ENTRIES + step, "b", step));
+        return null;
+      });
     }
 
     Map<String, Supplier<Stream<?>>> streamsOfStore() {
@@ -115,68 +114,62 @@ final class ParallelStreamsTest {
   private void checkRead(Data data, String name, Function<Transaction, List<?>> read) {
     AtomicBoolean isFirst = new AtomicBoolean(true);
     List<?> committed =
-        data.kv.transact(
-            tx -> {
-              List<?> items = read.apply(tx);
-              if (isFirst.getAndSet(false)) {
-                inThread(() -> data.change(++changes)).join();
-              }
-              data.kv.counter("written").add(tx, 1);
-              return items;
-            });
+        data.kv.transact(tx -> {
+          List<?> items = read.apply(tx);
+          if (isFirst.getAndSet(false)) {
+            inThread(() -> data.change(++changes)).join();
+          }
+          data.kv.counter("written").add(tx, 1);
+          return items;
+        });
     assertThat(committed.equals(data.kv.transact(read))).as(name).isTrue();
   }
 
   private static void forEachStream(BiConsumer<Data, Map.Entry<String, Supplier<Stream<?>>>> test) {
-    stores.forEach(
-        kv -> {
-          Data data = Data.in(kv);
-          data.streamsOfStore().entrySet().forEach(stream -> test.accept(data, stream));
-        });
+    stores.forEach(kv -> {
+      Data data = Data.in(kv);
+      data.streamsOfStore().entrySet().forEach(stream -> test.accept(data, stream));
+    });
   }
 
   @Test
   void aParallelStreamReadsInItsCallersThread() {
-    forEachStream(
-        (data, stream) -> {
-          assertThat(stream.getValue().get().parallel().spliterator().trySplit())
-              .as(stream.getKey())
-              .isNull();
-          assertThat(stream.getValue().get().parallel().toList())
-              .isEqualTo(stream.getValue().get().toList());
-          checkRead(data, stream.getKey(), tx -> stream.getValue().get().parallel().toList());
-        });
+    forEachStream((data, stream) -> {
+      assertThat(stream.getValue().get().parallel().spliterator().trySplit())
+          .as(stream.getKey())
+          .isNull();
+      assertThat(stream.getValue().get().parallel().toList())
+          .isEqualTo(stream.getValue().get().toList());
+      checkRead(data, stream.getKey(), tx -> stream.getValue().get().parallel().toList());
+    });
   }
 
   @Test
   void soDoesAStreamOfATransaction() {
-    stores.forEach(
-        kv -> {
-          Data data = Data.in(kv);
-          data.streamsOfTransaction()
-              .forEach(
-                  (name, stream) ->
-                      checkRead(data, name, tx -> stream.apply(tx).parallel().toList()));
-        });
+    stores.forEach(kv -> {
+      Data data = Data.in(kv);
+      data.streamsOfTransaction()
+          .forEach(
+              (name, stream) -> checkRead(data, name, tx -> stream.apply(tx).parallel().toList()));
+    });
   }
 
   @Test
   void aStreamThatAConcatenationHandsToAnotherThreadIsChecked() {
-    forEachStream(
-        (data, stream) ->
-            checkRead(
-                data,
-                stream.getKey(),
-                tx -> {
-                  Spliterator<?> split =
-                      Stream.concat(stream.getValue().get(), Stream.empty())
-                          .parallel()
-                          .spliterator()
-                          .trySplit();
-                  List<Object> items = new ArrayList<>();
-                  inThread(() -> split.forEachRemaining(items::add)).join();
-                  return items;
-                }));
+    forEachStream((data, stream) ->
+        checkRead(
+            data,
+            stream.getKey(),
+            tx -> {
+              Spliterator<?> split =
+                  Stream.concat(stream.getValue().get(), Stream.empty())
+                      .parallel()
+                      .spliterator()
+                      .trySplit();
+              List<Object> items = new ArrayList<>();
+              inThread(() -> split.forEachRemaining(items::add)).join();
+              return items;
+            }));
   }
 
   @Test

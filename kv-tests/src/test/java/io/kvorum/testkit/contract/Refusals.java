@@ -106,11 +106,10 @@ public final class Refusals {
   }
 
   private void inBody(Consumer<Transaction> body) {
-    kv.transact(
-        tx -> {
-          body.accept(tx);
-          return true;
-        });
+    kv.transact(tx -> {
+      body.accept(tx);
+      return true;
+    });
   }
 
   private void nulls() {
@@ -120,11 +119,10 @@ public final class Refusals {
     everyMethod.refusesNull(KvMap.class, map);
     everyMethod.refusesNull(KvListing.class, map.entries());
     everyMethod.refusesNull(Counter.class, kv.counter(prefix));
-    inBody(
-        tx -> {
-          everyMethod.refusesNull(Transaction.class, tx);
-          everyMethod.refusesNull(TransactionMap.class, map.in(tx));
-        });
+    inBody(tx -> {
+      everyMethod.refusesNull(Transaction.class, tx);
+      everyMethod.refusesNull(TransactionMap.class, map.in(tx));
+    });
     try (Lease lease = Lease.open(kv, LIFE);
         KvMirror<String, String> mirror = map.mirror(1, LIFE)) {
       everyMethod.refusesNull(Lease.class, lease);
@@ -154,25 +152,24 @@ public final class Refusals {
         () -> map.mirror(0, LIFE),
         () -> Update.compareAndDelete(key, key).withTimeToLive(LIFE),
         () -> Update.compareAndSet(key, key, key).withTimeToLiveIfAbsent(LIFE));
-    inBody(
-        tx -> {
-          for (byte[] wrong : List.of(tooLong, empty)) {
-            bad(
-                () -> tx.put(wrong, key),
-                () -> tx.put(wrong, key, LIFE),
-                () -> tx.delete(wrong),
-                () -> tx.copy(key, wrong));
-          }
-          bad(
-              () -> tx.get(tooLong),
-              () -> tx.getAll(List.of(tooLong)),
-              () -> tx.expireAt(tooLong),
-              () -> tx.copy(tooLong, key),
-              () -> tx.put(key, key, -1),
-              () -> tx.put(key, key, Duration.ZERO));
-          assertThat(tx.get(empty)).isNull();
-          assertThat(tx.scan(range, 0)).isEmpty();
-        });
+    inBody(tx -> {
+      for (byte[] wrong : List.of(tooLong, empty)) {
+        bad(
+            () -> tx.put(wrong, key),
+            () -> tx.put(wrong, key, LIFE),
+            () -> tx.delete(wrong),
+            () -> tx.copy(key, wrong));
+      }
+      bad(
+          () -> tx.get(tooLong),
+          () -> tx.getAll(List.of(tooLong)),
+          () -> tx.expireAt(tooLong),
+          () -> tx.copy(tooLong, key),
+          () -> tx.put(key, key, -1),
+          () -> tx.put(key, key, Duration.ZERO));
+      assertThat(tx.get(empty)).isNull();
+      assertThat(tx.scan(range, 0)).isEmpty();
+    });
     assertThat(kv.get(longest)).isNull();
     assertThat(Update.add(longest, 1).key()).hasSize(longest.length);
     kv.update(Update.add(key, Long.MAX_VALUE));
@@ -201,11 +198,10 @@ public final class Refusals {
     each(
         IllegalStateException.class,
         () ->
-            inBody(
-                tx -> {
-                  tx.put(key, key);
-                  EveryStore.inThread(() -> tx.delete(key)).exceptionally(refused -> null).join();
-                }));
+            inBody(tx -> {
+              tx.put(key, key);
+              EveryStore.inThread(() -> tx.delete(key)).exceptionally(refused -> null).join();
+            }));
     kv.put(key, key);
     MvccCursor cursor = kv.openCursor(range);
     each(IllegalStateException.class, cursor::key);

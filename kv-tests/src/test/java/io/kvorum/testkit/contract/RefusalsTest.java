@@ -33,11 +33,9 @@ final class RefusalsTest {
   @TestFactory
   Stream<DynamicTest> ofTheStore() {
     return Refusals.promises().stream()
-        .map(
-            promise ->
-                DynamicTest.dynamicTest(
-                    promise.words(),
-                    () -> promise.check(List.of(node.kv()), promise.words() + "/")));
+        .map(promise ->
+            DynamicTest.dynamicTest(
+                promise.words(), () -> promise.check(List.of(node.kv()), promise.words() + "/")));
   }
 
   @Test

@@ -94,7 +94,7 @@ class ReplicatedKvContractTest {
         int failed = 0;
         for (CompletableFuture<Commit> write : accepted) {
           try {
-            Commit unused = write.join();
+            var _ = write.join();
           } catch (CompletionException e) {
             assertThat(e).hasCauseInstanceOf(OverloadedException.class); // at the leader
             failed++;

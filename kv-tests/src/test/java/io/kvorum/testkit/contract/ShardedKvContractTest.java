@@ -51,7 +51,7 @@ public class ShardedKvContractTest {
     cluster = LocalCluster.start(folder, 3, StableLeader::patient);
     for (String group : GROUPS) {
       for (KvNode node : cluster.running()) {
-        var unused = node.groups().add(group, cluster.group());
+        var _ = node.groups().add(group, cluster.group());
       }
     }
     route(cluster);
@@ -69,7 +69,7 @@ public class ShardedKvContractTest {
     }
     for (KvNode node : cluster.running()) {
       for (KvGroup group : node.groups().all().values()) {
-        var unused = group.awaitLeader(Duration.ofSeconds(30));
+        var _ = group.awaitLeader(Duration.ofSeconds(30));
       }
     }
     cluster.awaitLeader().groups().route(routes);
@@ -94,8 +94,7 @@ public class ShardedKvContractTest {
   static Stream<DynamicTest> promises(List<ReplicatedKv> replicas) {
     return ReplicatedKvContract.promises().stream()
         .filter(promise -> !OF_ONE_GROUP.contains(promise.words()))
-        .map(
-            promise ->
-                dynamicTest(promise.words(), () -> promise.check(replicas, promise.words() + "/")));
+        .map(promise ->
+            dynamicTest(promise.words(), () -> promise.check(replicas, promise.words() + "/")));
   }
 }

@@ -66,11 +66,10 @@ final class UnknownMembersTest {
 
   private Runnable inBody(Consumer<TransactionMap<String, User>> body) {
     return () ->
-        kv.transact(
-            tx -> {
-              body.accept(users.in(tx));
-              return null;
-            });
+        kv.transact(tx -> {
+          body.accept(users.in(tx));
+          return null;
+        });
   }
 
   private Runnable putAfter(Consumer<TransactionMap<String, User>> read) {

@@ -59,10 +59,9 @@ class UpdatesTest {
             .toList();
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () ->
-                cluster.running().stream()
-                    .allMatch(node -> node.featureLevel() >= Request.UPDATES_LEVEL));
+        .until(() ->
+            cluster.running().stream()
+                .allMatch(node -> node.featureLevel() >= Request.UPDATES_LEVEL));
   }
 
   @AfterAll
@@ -79,16 +78,14 @@ class UpdatesTest {
         .containsExactlyInAnyOrderElementsOf(
             LongStream.rangeClosed(1, THREADS * CALLS).boxed().toList());
 
-    List<Long> unused =
-        fromAllThreads(
-            i ->
-                replica(i)
-                    .transact(
-                        tx -> {
-                          tx.put(("own/" + i).getBytes(UTF_8), new byte[1]);
-                          replica(i).counter("hot").add(tx, 1);
-                          return 0L;
-                        }));
+    List<Long> _ =
+        fromAllThreads(i ->
+            replica(i)
+                .transact(tx -> {
+                  tx.put(("own/" + i).getBytes(UTF_8), new byte[1]);
+                  replica(i).counter("hot").add(tx, 1);
+                  return 0L;
+                }));
 
     assertThat(replica(0).counter("hot").get()).isEqualTo(2L * THREADS * CALLS);
     assertThat(conflicts()).isEqualTo(conflicts);
@@ -108,9 +105,8 @@ class UpdatesTest {
   Stream<DynamicTest> transactionsKeepThePromisesToo() {
     List<ReplicatedKv> plain = replicas.stream().<ReplicatedKv>map(Guarded::new).toList();
     return UpdatePromises.all().stream()
-        .map(
-            promise ->
-                dynamicTest(promise.words(), () -> promise.check(plain, promise.words() + "/")));
+        .map(promise ->
+            dynamicTest(promise.words(), () -> promise.check(plain, promise.words() + "/")));
   }
 
   /** A guard refuses streams, with which a promise prepares its large value. */

@@ -100,10 +100,9 @@ class WrappedStoreTest {
   Stream<DynamicTest> itKeepsTheContract() {
     List<ReplicatedKv> wrappers = List.of(traced, Decorated.whole(group.kv()));
     return ReplicatedKvContract.promises().stream()
-        .map(
-            promise ->
-                DynamicTest.dynamicTest(
-                    promise.words(), () -> promise.check(wrappers, promise.words() + "/")));
+        .map(promise ->
+            DynamicTest.dynamicTest(
+                promise.words(), () -> promise.check(wrappers, promise.words() + "/")));
   }
 
   @Test
@@ -148,15 +147,13 @@ class WrappedStoreTest {
       KvMap<Integer, String> map =
           new Traced(group.kv().guardedBy(lost), seen).map("m/", Codec.int32(), Codec.utf8());
 
-      assertThatThrownBy(
-              () ->
-                  group
-                      .kv()
-                      .transact(
-                          tx -> {
-                            map.in(tx).put(1, "a");
-                            return true;
-                          }))
+      assertThatThrownBy(() ->
+              group
+                  .kv()
+                  .transact(tx -> {
+                    map.in(tx).put(1, "a");
+                    return true;
+                  }))
           .isInstanceOf(LockLostException.class);
       assertThatThrownBy(() -> lease.register(map, 1, "a")).isInstanceOf(LockLostException.class);
       assertThat(map.get(1)).isNull();

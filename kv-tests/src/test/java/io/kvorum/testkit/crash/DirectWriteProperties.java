@@ -169,10 +169,9 @@ final class DirectWriteProperties {
         && StoreWrite.KEYS.stream()
             .map(key -> key.getBytes(UTF_8))
             .filter(key -> model.latestCommitTs(key).orElse(0) == ts)
-            .allMatch(
-                key ->
-                    found.latestCommitTs(key).orElse(0) >= ts
-                        && Arrays.equals(found.getAt(key, ts), model.getAt(key, ts)));
+            .allMatch(key ->
+                found.latestCommitTs(key).orElse(0) >= ts
+                    && Arrays.equals(found.getAt(key, ts), model.getAt(key, ts)));
   }
 
   /** Passes only if the property is falsified, and by a loss. */

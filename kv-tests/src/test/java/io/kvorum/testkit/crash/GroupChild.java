@@ -187,11 +187,10 @@ final class GroupChild {
     KvNode joined = builder.start();
     await()
         .atMost(JOIN_LIMIT)
-        .until(
-            () -> {
-              GroupMember member = joined.members().get(GroupScript.NEW);
-              return member != null && member.role() == GroupMember.Role.VOTER;
-            });
+        .until(() -> {
+          GroupMember member = joined.members().get(GroupScript.NEW);
+          return member != null && member.role() == GroupMember.Role.VOTER;
+        });
   }
 
   private void tellLeader() {

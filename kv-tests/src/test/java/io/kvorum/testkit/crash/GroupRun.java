@@ -115,9 +115,8 @@ final class GroupRun implements AutoCloseable {
 
   /** The same run where the log is purged for checkpoints and stores that are never fsynced. */
   GroupRun withoutCheckpointSyncs() throws IOException {
-    return without(
-        path ->
-            path.matches("n[0-9]+/(store/gen-[0-9]+/[0-9]+[.](log|sst)|raft/[^/]+/(sm|tmp)).*"));
+    return without(path ->
+        path.matches("n[0-9]+/(store/gen-[0-9]+/[0-9]+[.](log|sst)|raft/[^/]+/(sm|tmp)).*"));
   }
 
   /** The same run where no fsync of a part of a large value does anything. */

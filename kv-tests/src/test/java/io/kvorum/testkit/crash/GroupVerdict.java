@@ -69,11 +69,10 @@ record GroupVerdict(SyncMode mode, GroupScript script) {
         .atMost(PATIENCE)
         .ignoreExceptionsMatching(
             e -> e instanceof OutcomeUnknownException || e instanceof UnavailableException)
-        .until(
-            () -> {
-              cluster.awaitLeader().kv().put(key.getBytes(UTF_8), "crash".getBytes(UTF_8));
-              return true;
-            });
+        .until(() -> {
+          cluster.awaitLeader().kv().put(key.getBytes(UTF_8), "crash".getBytes(UTF_8));
+          return true;
+        });
   }
 
   private static Set<ReplicaHash> hashes(LocalCluster cluster) {

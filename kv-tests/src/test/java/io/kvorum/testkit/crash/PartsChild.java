@@ -58,7 +58,7 @@ final class PartsChild {
   private static void delete(BlobStore store, int number) {
     try {
       store.beginRound(); // nobody stores this part again
-      boolean unused = store.delete(part(number).sha256());
+      var _ = store.delete(part(number).sha256());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -75,8 +75,7 @@ final class PartsCrashTest {
     for (byte[] ack : state.acknowledged()) {
       String text = new String(ack, UTF_8);
       int number = Integer.parseInt(text.substring(1));
-      boolean unused =
-          text.startsWith(PartsChild.STORED) ? stored.add(number) : stored.remove(number);
+      var _ = text.startsWith(PartsChild.STORED) ? stored.add(number) : stored.remove(number);
     }
     Path found = folder.resolve("found" + next++);
     state.materialize(found);

@@ -84,22 +84,25 @@ final class StoreChild {
   }
 
   private void play(Script.Step step) throws Exception {
-    if (step instanceof Script.Direct direct) {
-      write(direct);
-      acks.record(DIRECT);
-    } else if (step instanceof Script.Group group) {
-      if (wrong == Wrong.POSITION_APART) {
-        writeApart(group);
-      } else {
-        RelaxedStores.step(store);
-        write(group);
+    switch (step) {
+      case Script.Direct direct -> {
+        write(direct);
+        acks.record(DIRECT);
       }
-      acks.record(GROUP + Math.max(0, store.durablePosition().index()));
-    } else if (step instanceof Script.Checkpoint) {
-      checkpoint();
-    } else {
-      maintain(step);
-      acks.record(OTHER);
+      case Script.Group group -> {
+        if (wrong == Wrong.POSITION_APART) {
+          writeApart(group);
+        } else {
+          RelaxedStores.step(store);
+          write(group);
+        }
+        acks.record(GROUP + Math.max(0, store.durablePosition().index()));
+      }
+      case Script.Checkpoint _ -> checkpoint();
+      default -> {
+        maintain(step);
+        acks.record(OTHER);
+      }
     }
   }
 

@@ -119,22 +119,16 @@ final class StoreRun implements AutoCloseable {
   }
 
   private static Activity activityOf(Script.Step step) {
-    if (step instanceof Script.Direct) {
-      return Activity.DIRECT;
-    } else if (step instanceof Script.Group) {
-      return Activity.APPLY;
-    } else if (step instanceof Script.Flush) {
-      return Activity.FLUSH;
-    } else if (step instanceof Script.Checkpoint) {
-      return Activity.CHECKPOINT;
-    } else if (step instanceof Script.Install) {
-      return Activity.INSTALL;
-    } else if (step instanceof Script.Restore) {
-      return Activity.RESTORE;
-    } else if (step instanceof Script.CompactFiles) {
-      return Activity.COMPACTION;
-    }
-    return Activity.COLLECTION;
+    return switch (step) {
+      case Script.Direct _ -> Activity.DIRECT;
+      case Script.Group _ -> Activity.APPLY;
+      case Script.Flush _ -> Activity.FLUSH;
+      case Script.Checkpoint _ -> Activity.CHECKPOINT;
+      case Script.Install _ -> Activity.INSTALL;
+      case Script.Restore _ -> Activity.RESTORE;
+      case Script.CompactFiles _ -> Activity.COMPACTION;
+      default -> Activity.COLLECTION;
+    };
   }
 
   /** Rebuilds the state of a crash and judges it; what is wrong, or an empty text. */

@@ -125,15 +125,12 @@ final class ErrorsTest {
       for (ReplicatedKv kv : stores) {
         overflow(() -> descend(() -> kv.put(KEY, KEY)));
         overflow(() -> descend(() -> kv.get(KEY)));
-        overflow(
-            () ->
-                descend(
-                    () ->
-                        kv.transact(
-                            tx -> {
-                              tx.put(KEY, Objects.requireNonNull(tx.get(KEY)));
-                              return true;
-                            })));
+        overflow(() ->
+            descend(() ->
+                kv.transact(tx -> {
+                  tx.put(KEY, Objects.requireNonNull(tx.get(KEY)));
+                  return true;
+                })));
         overflow(() -> kv.transact(tx -> descend(() -> tx.get(KEY))));
       }
       for (ReplicatedKv kv : stores) {

@@ -87,12 +87,11 @@ final class FullStackTest {
         .forEach(covered::add);
     assertThat(
             LiveObjects.TYPES.stream()
-                .filter(
-                    type ->
-                        !type.isRecord()
-                            && !type.isEnum()
-                            && !type.isSealed()
-                            && !Throwable.class.isAssignableFrom(type))
+                .filter(type ->
+                    !type.isRecord()
+                        && !type.isEnum()
+                        && !type.isSealed()
+                        && !Throwable.class.isAssignableFrom(type))
                 .filter(
                     type -> !covered.contains(type) && !PublicApi.instanceMethodsOf(type).isEmpty())
                 .map(PublicApi::nameOf))
@@ -103,15 +102,13 @@ final class FullStackTest {
   @TestFactory
   Stream<DynamicTest> theNodeAndTheCallStillWork() {
     return objects.subjects.stream()
-        .flatMap(
-            subject ->
-                PublicApi.instanceMethodsOf(subject.type()).stream()
-                    .filter(method -> !LEFT_OUT.contains(PublicApi.nameOf(method)))
-                    .map(
-                        method ->
-                            DynamicTest.dynamicTest(
-                                PublicApi.nameOf(method) + " " + subject.name(),
-                                () -> check(subject, method))));
+        .flatMap(subject ->
+            PublicApi.instanceMethodsOf(subject.type()).stream()
+                .filter(method -> !LEFT_OUT.contains(PublicApi.nameOf(method)))
+                .map(method ->
+                    DynamicTest.dynamicTest(
+                        PublicApi.nameOf(method) + " " + subject.name(),
+                        () -> check(subject, method))));
   }
 
   /* A lock that the deep thread has leaked blocks the threads after it. */
@@ -138,16 +135,15 @@ final class FullStackTest {
           }
         };
     try {
-      inNewThread(
-          () -> {
-            try {
-              subject.scope().accept(code);
-            } catch (InvalidArgumentException e) {
-              assertThat(subject.type())
-                  .as("%s", e)
-                  .isEqualTo(Transaction.class); // the commit refuses the arguments
-            }
-          });
+      inNewThread(() -> {
+        try {
+          subject.scope().accept(code);
+        } catch (InvalidArgumentException e) {
+          assertThat(subject.type())
+              .as("%s", e)
+              .isEqualTo(Transaction.class); // the commit refuses the arguments
+        }
+      });
     } finally {
       inNewThread(objects::closeOpened);
     }

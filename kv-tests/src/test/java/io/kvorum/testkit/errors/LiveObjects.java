@@ -251,12 +251,11 @@ final class LiveObjects implements AutoCloseable {
   }
 
   private static void inTransaction(ReplicatedKv kv, Consumer<Transaction> code) {
-    kv.transact(
-        tx -> {
-          tx.put(KEY, KEY);
-          code.accept(tx);
-          return null;
-        });
+    kv.transact(tx -> {
+      tx.put(KEY, KEY);
+      code.accept(tx);
+      return null;
+    });
   }
 
   private void inHandler(Consumer<Object> code) {
@@ -269,10 +268,9 @@ final class LiveObjects implements AutoCloseable {
     failure
         .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
         .join()
-        .ifPresent(
-            thrown -> {
-              throw new AssertionError("in a handler", thrown);
-            });
+        .ifPresent(thrown -> {
+          throw new AssertionError("in a handler", thrown);
+        });
   }
 
   private static Table.Builder<String, Row> tableBuilder() {
@@ -360,11 +358,10 @@ final class LiveObjects implements AutoCloseable {
         .filter(MethodType.methodType(type).wrap().returnType()::isInstance)
         .map(Object.class::cast)
         .findFirst()
-        .orElseGet(
-            () -> {
-              assertThat(type).as("add a sample of this type").isInterface();
-              return Implementation.of(type, () -> {});
-            });
+        .orElseGet(() -> {
+          assertThat(type).as("add a sample of this type").isInterface();
+          return Implementation.of(type, () -> {});
+        });
   }
 
   /** Writes the key {@code k} of the map and the table, which listeners hear of. */

@@ -118,22 +118,20 @@ public final class StruckCluster {
     load(
         "async",
         kv -> {
-          var unused = kv.getAsync(KEY).thenCompose(value -> kv.putAsync(KEY, KEY));
+          var _ = kv.getAsync(KEY).thenCompose(value -> kv.putAsync(KEY, KEY));
         });
     load(
         "scan", // a cached value needs no thread that reads
         kv -> {
-          var unused = kv.scanAsync(KeyRange.prefix(KEY), 1);
+          var _ = kv.scanAsync(KeyRange.prefix(KEY), 1);
         });
     load(
         "transaction",
         kv ->
-            kv.transact(
-                tx -> {
-                  tx.put(
-                      new byte[] {'t'}, Objects.requireNonNullElse(tx.get(new byte[] {'t'}), KEY));
-                  return true;
-                }));
+            kv.transact(tx -> {
+              tx.put(new byte[] {'t'}, Objects.requireNonNullElse(tx.get(new byte[] {'t'}), KEY));
+              return true;
+            }));
     heal();
     for (int round = lines.size(); round < rounds; round++) {
       String blow =

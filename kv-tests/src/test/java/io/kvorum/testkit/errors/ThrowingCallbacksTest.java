@@ -108,10 +108,8 @@ final class ThrowingCallbacksTest {
       if (!WITH_OWN_TEST.contains(name) && !NEVER_CALLED.matcher(name).matches()) {
         IntStream.range(0, call.getParameterCount())
             .filter(i -> PublicApi.isCallback(call.getParameterTypes()[i]))
-            .forEach(
-                i ->
-                    tests.add(
-                        DynamicTest.dynamicTest(name + " #" + i, () -> check((Method) call, i))));
+            .forEach(i ->
+                tests.add(DynamicTest.dynamicTest(name + " #" + i, () -> check((Method) call, i))));
       }
     }
     assertThat(tests)
@@ -285,7 +283,7 @@ final class ThrowingCallbacksTest {
   void aDependentOfAFutureMayThrow(Thrown kind) {
     Thrower thrower = new Thrower(kind);
     CompletableFuture<Boolean> attached = new CompletableFuture<>();
-    var unused = objects.node.kv().transactAsync(tx -> attached.join()).thenRun(thrower);
+    var _ = objects.node.kv().transactAsync(tx -> attached.join()).thenRun(thrower);
     attached.complete(true);
     await().atMost(PATIENCE).until(thrower::hasThrown);
     objects.assertServing();
@@ -297,15 +295,12 @@ final class ThrowingCallbacksTest {
     Thrower thrower = new Thrower(null);
     WorkQueue<LiveObjects.Row> queue =
         WorkQueue.builder("clocked", LiveObjects.Row.class)
-            .clock(
-                () -> {
-                  if (!Thread.currentThread()
-                      .getName()
-                      .endsWith("-sweep")) { // it ends after one pass
-                    thrower.run();
-                  }
-                  return Instant.now();
-                })
+            .clock(() -> {
+              if (!Thread.currentThread().getName().endsWith("-sweep")) { // it ends after one pass
+                thrower.run();
+              }
+              return Instant.now();
+            })
             .open(objects.node.kv());
     CompletableFuture<Object> handled = new CompletableFuture<>();
     try (Workers workers = queue.work(1, handled::complete)) {
@@ -372,11 +367,10 @@ final class ThrowingCallbacksTest {
     }
 
     void assertThreadsSurvived() {
-      lastThrows.forEach(
-          (thread, nanos) ->
-              assertThat(thread.isAlive() || System.nanoTime() - nanos >= IDLE_NANOS)
-                  .as("%s is alive", thread.getName())
-                  .isTrue());
+      lastThrows.forEach((thread, nanos) ->
+          assertThat(thread.isAlive() || System.nanoTime() - nanos >= IDLE_NANOS)
+              .as("%s is alive", thread.getName())
+              .isTrue());
     }
 
     Object as(Class<?> type) {

@@ -69,8 +69,7 @@ record ModelCheck(String found, boolean deeper, String output) {
     String source = MODULES.getOrDefault(name.replaceFirst("_.*", ""), "Durability.tla");
     Path module = Files.copy(configuration.resolveSibling(source), work.resolve(source));
     if (source.equals("Newcomers.tla")) { // it extends the other one
-      Path unused =
-          Files.copy(configuration.resolveSibling("Members.tla"), work.resolve("Members.tla"));
+      var _ = Files.copy(configuration.resolveSibling("Members.tla"), work.resolve("Members.tla"));
     }
     String text = Files.readString(configuration);
     boolean deeper = DEEPER && canGrow(text);

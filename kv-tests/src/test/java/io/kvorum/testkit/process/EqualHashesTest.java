@@ -60,7 +60,7 @@ class EqualHashesTest {
         ProcessCluster.start(folder, hosts, REPLICAS, program, List.of())) {
       cluster.awaitEveryLog();
       String leader = cluster.awaitLeader();
-      var unused = cluster.kv(leader, Duration.ofMinutes(2)).write(ENTRY); // more than no entry
+      var _ = cluster.kv(leader, Duration.ofMinutes(2)).write(ENTRY); // more than no entry
       AtomicBoolean ended = new AtomicBoolean();
       Thread writer = new Thread(() -> write(cluster, leader, ended));
       writer.start();
@@ -84,7 +84,7 @@ class EqualHashesTest {
 
   private static void write(ProcessCluster cluster, String leader, AtomicBoolean ended) {
     while (!ended.get()) {
-      var unused = cluster.kv(leader, Duration.ofMinutes(2)).write(ENTRY);
+      var _ = cluster.kv(leader, Duration.ofMinutes(2)).write(ENTRY);
       try {
         TimeUnit.MILLISECONDS.sleep(ENTRY_MILLIS);
       } catch (InterruptedException e) {

@@ -3,7 +3,6 @@ package io.kvorum.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
@@ -51,7 +50,7 @@ final class GroupsCalls {
   /** Writes a key in each group together, and counts that. An update needs feature level 3. */
   static void write(ReplicatedKv kv, String writer, int number) {
     byte[] value = bytes("" + number);
-    Commit unused =
+    var _ =
         kv.write(
             List.of(
                 Mutation.put(bytes("a/" + writer + "/" + number), value),

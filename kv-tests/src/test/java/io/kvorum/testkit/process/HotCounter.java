@@ -29,15 +29,14 @@ public final class HotCounter {
     Runnable caller =
         () -> {
           for (int call = 0; call < CALLS_OF_EACH; call++) {
-            long unused =
-                kv.transact(
-                    tx -> {
-                      runs.incrementAndGet();
-                      long before = counter.get(tx);
-                      LockSupport.parkNanos(5_000_000);
-                      counter.add(tx, 1);
-                      return before;
-                    });
+            long _ =
+                kv.transact(tx -> {
+                  runs.incrementAndGet();
+                  long before = counter.get(tx);
+                  LockSupport.parkNanos(5_000_000);
+                  counter.add(tx, 1);
+                  return before;
+                });
           }
         };
     List<CompletableFuture<Void>> callers =

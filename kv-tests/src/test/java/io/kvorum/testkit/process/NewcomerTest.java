@@ -46,7 +46,7 @@ class NewcomerTest {
       cluster.join("n4");
       BasicKv kv = cluster.kv(leader, TIMEOUT);
       while (!members(cluster, leader).contains("n4")) {
-        var unused = kv.write(List.of(put(0, new byte[1]))); // so that it always lacks something
+        var _ = kv.write(List.of(put(0, new byte[1]))); // so that it always lacks something
       }
       cluster.restart(leader);
       String next = cluster.awaitLeader();
@@ -64,7 +64,7 @@ class NewcomerTest {
     for (int i = 0; i < VALUES; i++) {
       byte[] value = new byte[VALUE_BYTES];
       random.nextBytes(value);
-      var unused = kv.write(List.of(put(i, value)));
+      var _ = kv.write(List.of(put(i, value)));
     }
   }
 

@@ -42,7 +42,7 @@ class OldSettingsTest {
       cluster.restart("n3");
       String leader = cluster.awaitLeader();
       byte[] key = "key".getBytes(UTF_8);
-      var unused = cluster.kv(leader, TIMEOUT).write(List.of(Mutation.put(key, key)));
+      var _ = cluster.kv(leader, TIMEOUT).write(List.of(Mutation.put(key, key)));
       await().atMost(TIMEOUT).until(() -> cluster.localGet("n3", key).isPresent());
       Path identity = cluster.directory("n3").resolve("IDENTITY");
       await("n3 may vote")

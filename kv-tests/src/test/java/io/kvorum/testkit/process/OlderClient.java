@@ -35,15 +35,14 @@ public final class OlderClient {
       byte[] high = "z-client".getBytes(UTF_8);
       CompletableFuture<CommitEvent> event =
           first(kv.watch(KeyRange.only(high), kv.readTimestamp()));
-      Commit unused = kv.put(low, "old".getBytes(UTF_8), Duration.ofHours(1));
+      var _ = kv.put(low, "old".getBytes(UTF_8), Duration.ofHours(1));
       try (Lease lease = Lease.open(kv, PATIENCE);
           HeldLock lock = lease.lock("job", PATIENCE)) {
         assertThat(lock.token()).isPositive();
-        kv.transact(
-            tx -> {
-              tx.put(high, Objects.requireNonNull(tx.get(low)));
-              return null;
-            });
+        kv.transact(tx -> {
+          tx.put(high, Objects.requireNonNull(tx.get(low)));
+          return null;
+        });
       }
       assertThat(event.get(PATIENCE.toSeconds(), TimeUnit.SECONDS).changes()).hasSize(1);
       assertThat(kv.scan(KeyRange.only(high), 2)).hasSize(1);

@@ -32,7 +32,7 @@ final class OlderRelease {
         new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     Thread.currentThread().setContextClassLoader(older);
     Method main = older.loadClass(arguments[1]).getMethod("main", String[].class);
-    Object unused = main.invoke(null, (Object) Arrays.copyOfRange(arguments, 2, arguments.length));
+    var _ = main.invoke(null, (Object) Arrays.copyOfRange(arguments, 2, arguments.length));
   }
 
   private static List<Path> jars(Path folder) throws IOException {

@@ -23,7 +23,7 @@ class RelayTest {
     int port = FreePorts.choose(1).get(0);
     Direction both = new Direction();
     try (ServerSocket server = new ServerSocket(0, 2, host);
-        Relay unused =
+        var _ =
             new Relay(
                 new InetSocketAddress(host, port),
                 new InetSocketAddress(host, server.getLocalPort()),

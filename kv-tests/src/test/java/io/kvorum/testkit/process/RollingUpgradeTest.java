@@ -63,7 +63,7 @@ final class RollingUpgradeTest {
 
   @BeforeEach
   void prepare() {
-    var unused = TestAuthority.forLoopback(folder);
+    var _ = TestAuthority.forLoopback(folder);
     List<Integer> ports = FreePorts.choose(IDS.size());
     group =
         IDS.stream()
@@ -107,7 +107,7 @@ final class RollingUpgradeTest {
 
   private void write(String at, byte[] value) {
     byte[] key = ("k" + written.size()).getBytes(UTF_8);
-    var unused = new ProcessKv(replica(at), PATIENCE).write(List.of(Mutation.put(key, value)));
+    var _ = new ProcessKv(replica(at), PATIENCE).write(List.of(Mutation.put(key, value)));
     written.add(key);
   }
 
@@ -128,11 +128,10 @@ final class RollingUpgradeTest {
     }
     await()
         .atMost(PATIENCE)
-        .until(
-            () -> {
-              String unused = replica(leader).ask("CHECKPOINT", PATIENCE);
-              return Long.parseLong(replica(leader).ask("FIRST-INDEX", PATIENCE)) > has + 1;
-            });
+        .until(() -> {
+          var _ = replica(leader).ask("CHECKPOINT", PATIENCE);
+          return Long.parseLong(replica(leader).ask("FIRST-INDEX", PATIENCE)) > has + 1;
+        });
     ReplicaProcess back = start(away, older);
     await().atMost(PATIENCE).until(() -> back.status().applied().index() > has + 8);
     lead(leader);
@@ -184,7 +183,7 @@ final class RollingUpgradeTest {
     assertThat(release.run(folder, OlderClient.class.getName(), seeds(), folder.toString()))
         .contains("kv-raft-" + Release.VERSION);
     assertThat(kv("status")).contains("feature_level: 5", "group.a: voters n1 n2 n3");
-    String unused = kv("put", "z-kv", "by kv", "--sharded");
+    var _ = kv("put", "z-kv", "by kv", "--sharded");
     assertThat(kv("scan", "--prefix", "z-", "--sharded")).contains("z-client", "by kv");
   }
 
@@ -224,7 +223,7 @@ final class RollingUpgradeTest {
     for (String name : List.of("a", "b")) {
       IDS.forEach(id -> groups(id, "add " + name + " " + group));
     }
-    String unused = groups("n1", "route");
+    var _ = groups("n1", "route");
   }
 
   private void awaitLevels(String id, int level) {
@@ -253,11 +252,10 @@ final class RollingUpgradeTest {
 
     private void write() {
       while (!isOver) {
-        inTurn(
-            () -> {
-              String unused = groups(at, "write " + ofNodes.get());
-              ofNodes.incrementAndGet();
-            });
+        inTurn(() -> {
+          var _ = groups(at, "write " + ofNodes.get());
+          ofNodes.incrementAndGet();
+        });
         LockSupport.parkNanos(50_000_000);
       }
     }
@@ -291,21 +289,18 @@ final class RollingUpgradeTest {
     private Map<String, Long> acknowledged() {
       writer.getNow(null); // throws if a write has failed
       Map<String, Long> counts = new TreeMap<>(Map.of("node", ofNodes.longValue()));
-      clients.forEach(
-          (name, client) -> {
-            String output = contentOf(folder.resolve(name + ".out").toFile(), UTF_8);
-            assertThat(client.isAlive() || client.exitValue() == 0).as(output).isTrue();
-            counts.put(
-                name, output.lines().filter(line -> line.startsWith("acknowledged")).count());
-          });
+      clients.forEach((name, client) -> {
+        String output = contentOf(folder.resolve(name + ".out").toFile(), UTF_8);
+        assertThat(client.isAlive() || client.exitValue() == 0).as(output).isTrue();
+        counts.put(name, output.lines().filter(line -> line.startsWith("acknowledged")).count());
+      });
       return counts;
     }
 
     private void awaitWrites() {
       acknowledged()
-          .forEach(
-              (name, before) ->
-                  await(name).until(() -> acknowledged().getOrDefault(name, 0L) > before + 2));
+          .forEach((name, before) ->
+              await(name).until(() -> acknowledged().getOrDefault(name, 0L) > before + 2));
     }
 
     void replace(String id, boolean older) {
@@ -326,17 +321,16 @@ final class RollingUpgradeTest {
       try (KvorumClient client = UpgradedReplica.client(seeds(), folder)) {
         ReplicatedKv kv = client.sharded();
         acknowledged()
-            .forEach(
-                (name, count) -> {
-                  assertThat(kv.counter("count/" + name).get()).as(name).isEqualTo(count);
-                  for (String prefix : List.of("a/" + name + "/", "z/" + name + "/")) {
-                    assertThat(kv.map(prefix, Codec.utf8(), Codec.utf8()).asMap())
-                        .isEqualTo(
-                            LongStream.range(0, count)
-                                .boxed()
-                                .collect(Collectors.toMap(String::valueOf, String::valueOf)));
-                  }
-                });
+            .forEach((name, count) -> {
+              assertThat(kv.counter("count/" + name).get()).as(name).isEqualTo(count);
+              for (String prefix : List.of("a/" + name + "/", "z/" + name + "/")) {
+                assertThat(kv.map(prefix, Codec.utf8(), Codec.utf8()).asMap())
+                    .isEqualTo(
+                        LongStream.range(0, count)
+                            .boxed()
+                            .collect(Collectors.toMap(String::valueOf, String::valueOf)));
+              }
+            });
       }
     }
 
@@ -373,11 +367,10 @@ final class RollingUpgradeTest {
       lead(leader);
       List<CompletableFuture<String>> races =
           IDS.stream()
-              .map(
-                  id ->
-                      CompletableFuture.supplyAsync(
-                          () -> replica(id).ask("RACE under-" + leader, PATIENCE),
-                          task -> new Thread(task).start()))
+              .map(id ->
+                  CompletableFuture.supplyAsync(
+                      () -> replica(id).ask("RACE under-" + leader, PATIENCE),
+                      task -> new Thread(task).start()))
               .toList();
       int runs = races.stream().map(CompletableFuture::join).mapToInt(Integer::parseInt).sum();
 
@@ -392,7 +385,7 @@ final class RollingUpgradeTest {
     heldLevel = 2; // where a lock is a transaction
     startAll();
     awaitLevels("n2", 2);
-    long unused = lock("n2", "claim");
+    var _ = lock("n2", "claim");
     long token = await().atMost(PATIENCE).until(() -> lock("n2", "look"), held -> held > 0);
     replica("n1").close();
     start("n1", false);

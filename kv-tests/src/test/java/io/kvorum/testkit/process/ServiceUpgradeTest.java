@@ -80,10 +80,9 @@ final class ServiceUpgradeTest {
         long last = client.kv().readTimestamp();
         await()
             .atMost(PATIENCE)
-            .until(
-                () ->
-                    BackupFolder.verify(bucket.path()).spans().stream()
-                        .anyMatch(span -> span.last() >= last));
+            .until(() ->
+                BackupFolder.verify(bucket.path()).spans().stream()
+                    .anyMatch(span -> span.last() >= last));
       }
       kill();
       KvNode.Builder restored =

@@ -45,13 +45,12 @@ public final class ShopReplica {
         shipping.work(
             2,
             job ->
-                job.complete(
-                    tx ->
-                        orders
-                            .in(tx)
-                            .update(
-                                job.payload().id(),
-                                row -> new Order(row.id(), row.run(), row.shipments() + 1))));
+                job.complete(tx ->
+                    orders
+                        .in(tx)
+                        .update(
+                            job.payload().id(),
+                            row -> new Order(row.id(), row.run(), row.shipments() + 1))));
     load = CompletableFuture.runAsync(() -> order(kv, run), task -> new Thread(task).start());
   }
 
@@ -63,11 +62,10 @@ public final class ShopReplica {
     while (isOrdering) {
       long begun = System.nanoTime();
       Order order = new Order(run + "/" + acknowledged.get(), run, 0);
-      kv.transact(
-          tx -> {
-            orders.in(tx).insert(order);
-            return shipping.in(tx).enqueue(order);
-          });
+      kv.transact(tx -> {
+        orders.in(tx).insert(order);
+        return shipping.in(tx).enqueue(order);
+      });
       Objects.requireNonNull(orders.get(order.id()), order.id());
       acknowledged.incrementAndGet();
       // The pause grows on a busy machine, so that a starting JVM gets processor time.

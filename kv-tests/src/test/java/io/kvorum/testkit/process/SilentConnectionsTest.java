@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
@@ -68,7 +67,7 @@ class SilentConnectionsTest {
               .addresses(to -> Optional.ofNullable(relayed.get(to)))
               .start();
       nodes.put(id, node);
-      KvGroup unused = node.groups().add("orders", group);
+      var _ = node.groups().add("orders", group);
     }
   }
 
@@ -102,11 +101,10 @@ class SilentConnectionsTest {
         await()
             .atMost(PATIENCE)
             .ignoreExceptionsInstanceOf(KvException.class)
-            .untilAsserted(
-                () -> {
-                  kv.put(KEY, KEY);
-                  assertThat(kv.get(KEY)).isEqualTo(KEY);
-                });
+            .untilAsserted(() -> {
+              kv.put(KEY, KEY);
+              assertThat(kv.get(KEY)).isEqualTo(KEY);
+            });
       }
     }
   }

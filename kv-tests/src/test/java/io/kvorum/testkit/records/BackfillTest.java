@@ -161,13 +161,12 @@ class BackfillTest {
             (tx, item) -> {
               sleep(100);
               table.in(tx).update(item.id(), Item::raise);
-              tx.onCommit(
-                  commit -> {
-                    reached.accumulateAndGet(item.id(), Math::max);
-                    if (commits.incrementAndGet() % 20 == 0) {
-                      throw new IllegalStateException("killed");
-                    }
-                  });
+              tx.onCommit(commit -> {
+                reached.accumulateAndGet(item.id(), Math::max);
+                if (commits.incrementAndGet() % 20 == 0) {
+                  throw new IllegalStateException("killed");
+                }
+              });
             });
         return;
       } catch (IllegalStateException killed) {
@@ -264,16 +263,15 @@ class BackfillTest {
     try (Instances app = new Instances(Setup.NODES)) {
       Table<Integer, Item> table = filled(app.kv(0), 4);
       byte[] value = new byte[1_000_000];
-      assertThatThrownBy(
-              () ->
-                  table.backfill(
-                      "large",
-                      (tx, item) -> {
-                        table.in(tx).update(item.id(), Item::raise);
-                        for (int i = 0; i < (item.id() < 3 ? 12 : 40); i++) { // of 32 MiB
-                          tx.put(bytes("large/" + item.id() + "/" + i), value);
-                        }
-                      }))
+      assertThatThrownBy(() ->
+              table.backfill(
+                  "large",
+                  (tx, item) -> {
+                    table.in(tx).update(item.id(), Item::raise);
+                    for (int i = 0; i < (item.id() < 3 ? 12 : 40); i++) { // of 32 MiB
+                      tx.put(bytes("large/" + item.id() + "/" + i), value);
+                    }
+                  }))
           .hasMessageContaining("row 3")
           .hasCauseInstanceOf(InvalidArgumentException.class);
       assertThat(rows(table)).map(Item::raised).containsExactly(1, 1, 1, 0);
@@ -309,15 +307,14 @@ class BackfillTest {
     try (Instances app = new Instances(Setup.NODES)) {
       Table<Integer, Item> table = filled(app.kv(0), 3);
       AtomicBoolean isDeleted = new AtomicBoolean();
-      assertThatThrownBy(
-              () ->
-                  table.backfill(
-                      "look",
-                      (tx, item) -> {
-                        if (!isDeleted.getAndSet(true)) {
-                          Instances.inAnotherThread(() -> app.kv(1).deletePrefix(bytes("t/")));
-                        }
-                      }))
+      assertThatThrownBy(() ->
+              table.backfill(
+                  "look",
+                  (tx, item) -> {
+                    if (!isDeleted.getAndSet(true)) {
+                      Instances.inAnotherThread(() -> app.kv(1).deletePrefix(bytes("t/")));
+                    }
+                  }))
           .isInstanceOf(SchemaException.class);
       assertThat(app.keys("t/")).isEmpty();
       assertThat(filled(app.kv(0), 2).backfill("look", (tx, item) -> {})).isEqualTo(2);
@@ -354,12 +351,11 @@ class BackfillTest {
           "look",
           (tx, item) -> {
             sleep(2_000); // fills a step
-            tx.onCommit(
-                commit -> {
-                  seen.add(item);
-                  other.put(new Item(item.id() + 2, 0, 0));
-                  other.put(new Item(100, 0, 1));
-                });
+            tx.onCommit(commit -> {
+              seen.add(item);
+              other.put(new Item(item.id() + 2, 0, 0));
+              other.put(new Item(100, 0, 1));
+            });
           });
 
       assertThat(seen).containsExactly(new Item(0, 0, 0), new Item(1, 0, 0), new Item(100, 0, 1));
@@ -377,13 +373,12 @@ class BackfillTest {
           "raise",
           raising(table)
               .andThen((tx, item) -> sleep(item.id() < 39 ? 1_500 : 0))
-              .andThen(
-                  (tx, item) -> {
-                    if (item.id() == 38) {
-                      assertThatThrownBy(() -> group.kv().get(bytes("t/"), ReadOptions.at(begun)))
-                          .isInstanceOf(ReadTimestampCompactedException.class);
-                    }
-                  }));
+              .andThen((tx, item) -> {
+                if (item.id() == 38) {
+                  assertThatThrownBy(() -> group.kv().get(bytes("t/"), ReadOptions.at(begun)))
+                      .isInstanceOf(ReadTimestampCompactedException.class);
+                }
+              }));
 
       assertThat(rows(table)).hasSize(40).allMatch(item -> item.raised() == 1);
     }
@@ -403,14 +398,13 @@ class BackfillTest {
           (tx, item) -> {
             sleep(1_500); // fills a step
             atStart.compareAndSet(null, tx.get(progressKey));
-            tx.onCommit(
-                commit -> {
-                  seen.add(item.id());
-                  if (seen.size() == 2) {
-                    table.insert(new Item(1, 0, 0));
-                    app.kv(0).put(progressKey, requireNonNull(atStart.get()));
-                  }
-                });
+            tx.onCommit(commit -> {
+              seen.add(item.id());
+              if (seen.size() == 2) {
+                table.insert(new Item(1, 0, 0));
+                app.kv(0).put(progressKey, requireNonNull(atStart.get()));
+              }
+            });
           });
 
       assertThat(seen).containsExactly(0, 2, 0, 1, 2, 3);
@@ -450,9 +444,8 @@ class BackfillTest {
       Table<Integer, Item> table =
           open(Instances.through(app.kv(0).withTimeout(Duration.ofSeconds(2)), failing));
 
-      assertThatThrownBy(
-              () ->
-                  table.backfill("raise", (tx, item) -> sleep(isDown.getAndSet(true) ? 0 : 2_500)))
+      assertThatThrownBy(() ->
+              table.backfill("raise", (tx, item) -> sleep(isDown.getAndSet(true) ? 0 : 2_500)))
           .isSameAs(outage);
     }
   }

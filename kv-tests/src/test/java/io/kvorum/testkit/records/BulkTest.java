@@ -267,15 +267,13 @@ class BulkTest {
       assertThat(reads.applyAsInt(in -> in.update(1, old -> user(1, "c")))).isEqualTo(2);
       assertThat(reads.applyAsInt(in -> in.remove(1))).isEqualTo(2);
       assertThat(
-              reads.applyAsInt(
-                  in ->
-                      in.getAll(List.of(2, 3, 4))
-                          .keySet()
-                          .forEach(
-                              id -> {
-                                in.update(id, old -> old);
-                                assertThat(in.expiryOf(id)).isEmpty();
-                              })))
+              reads.applyAsInt(in ->
+                  in.getAll(List.of(2, 3, 4))
+                      .keySet()
+                      .forEach(id -> {
+                        in.update(id, old -> old);
+                        assertThat(in.expiryOf(id)).isEmpty();
+                      })))
           .isEqualTo(1);
     }
   }

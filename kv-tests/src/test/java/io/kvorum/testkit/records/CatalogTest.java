@@ -92,15 +92,14 @@ final class CatalogTest {
         kv,
         tx ->
             IntStream.range(0, 100)
-                .forEach(
-                    i ->
-                        typed
-                            .in(tx)
-                            .put(
-                                new Wide(
-                                    key(random),
-                                    Set.of(9L, 10L),
-                                    Map.of(Size.LARGE, List.of(new Inner(null, i)))))));
+                .forEach(i ->
+                    typed
+                        .in(tx)
+                        .put(
+                            new Wide(
+                                key(random),
+                                Set.of(9L, 10L),
+                                Map.of(Size.LARGE, List.of(new Inner(null, i)))))));
     List<Rows.Row> rows = Schemas.of(kv).rows("typed").list().stream().toList();
     Rows copy = Schemas.of(kv).rows("copy");
 
@@ -165,11 +164,10 @@ final class CatalogTest {
             "\ud800",
             "other",
             "1")
-        .forEach(
-            (field, text) ->
-                assertThatThrownBy(() -> rows.draft(Map.of("id", Map.of(field, text)), null))
-                    .isInstanceOf(FieldException.class)
-                    .hasMessageStartingWith("field id." + field));
+        .forEach((field, text) ->
+            assertThatThrownBy(() -> rows.draft(Map.of("id", Map.of(field, text)), null))
+                .isInstanceOf(FieldException.class)
+                .hasMessageStartingWith("field id." + field));
     assertThatThrownBy(() -> rows.draft(Map.of(), null)).hasMessageContaining("primary key");
   }
 

@@ -41,14 +41,13 @@ class CountStepsTest {
           1,
           node ->
               OtherStores.counting(0, 3)
-                  .through(
-                      (store, method, arguments, forward) -> {
-                        if (method.equals("queryAt") && arguments[0] instanceof KeyCount count) {
-                          beforeStep.accept(steps.incrementAndGet());
-                          arguments[0] = count.atMost(2);
-                        }
-                        return forward.call();
-                      })
+                  .through((store, method, arguments, forward) -> {
+                    if (method.equals("queryAt") && arguments[0] instanceof KeyCount count) {
+                      beforeStep.accept(steps.incrementAndGet());
+                      arguments[0] = count.atMost(2);
+                    }
+                    return forward.call();
+                  })
                   .under(node.requestTimeout(Instances.PATIENCE)));
   private final ReplicatedKv kv = group.kv();
   private final Table<Integer, Post> posts = open(kv);

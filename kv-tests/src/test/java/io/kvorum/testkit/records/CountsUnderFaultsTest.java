@@ -51,11 +51,10 @@ class CountsUnderFaultsTest {
 
   @Test
   void everyCountIsThatOfItsSnapshot() throws Exception {
-    play(
-        (store, method, arguments, forward) -> {
-          installs.addAndGet(method.equals("installCheckpoint") ? 1 : 0);
-          return forward.call();
-        });
+    play((store, method, arguments, forward) -> {
+      installs.addAndGet(method.equals("installCheckpoint") ? 1 : 0);
+      return forward.call();
+    });
     assertThat(installs).hasPositiveValue();
   }
 
@@ -133,6 +132,7 @@ class CountsUnderFaultsTest {
     writes.incrementAndGet();
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void check(ReplicatedKv kv, Table<Integer, Item> table, Random random) {
     KvListing<Item> index = table.entriesBy("owner").map(KvEntry::getValue);
     ReadOptions at = ReadOptions.at(kv.readTimestamp());
@@ -160,12 +160,11 @@ class CountsUnderFaultsTest {
   private void awaitCalls() throws InterruptedException {
     checks.clear();
     writes.set(0);
-    Instances.await(
-        () -> {
-          callers.forEach(caller -> caller.getNow(null)); // throws what a caller has found
-          return writes.get() >= 50
-              && tables.keySet().stream().allMatch(node -> checks.getOrDefault(node, 0) >= 15);
-        });
+    Instances.await(() -> {
+      callers.forEach(caller -> caller.getNow(null)); // throws what a caller has found
+      return writes.get() >= 50
+          && tables.keySet().stream().allMatch(node -> checks.getOrDefault(node, 0) >= 15);
+    });
   }
 
   private interface Caller {
@@ -177,14 +176,13 @@ class CountsUnderFaultsTest {
     Runnable calls =
         () -> {
           while (!isOver) {
-            tables.forEach(
-                (node, table) -> {
-                  try {
-                    caller.call(node.kv(), table, random);
-                  } catch (TryLaterException | OutcomeUnknownException duringAFault) {
-                    // awaitCalls requires that each node answers again
-                  }
-                });
+            tables.forEach((node, table) -> {
+              try {
+                caller.call(node.kv(), table, random);
+              } catch (TryLaterException | OutcomeUnknownException duringAFault) {
+                // awaitCalls requires that each node answers again
+              }
+            });
           }
         };
     callers.add(CompletableFuture.runAsync(calls, task -> new Thread(task).start()));

@@ -278,24 +278,23 @@ class IndexFormsTest {
     List<KeyValue> before = kv.scan(all, 100);
     Map<Integer, Consumer<Table<String, Post>>> writesByRoom =
         Map.of(7, table -> table.put(post("a", "v", "w")), 5, table -> table.remove("a"));
-    writesByRoom.forEach(
-        (needed, write) -> {
-          for (int room = 3; room <= needed; room++) {
-            int left = room;
-            Runnable attempt =
-                () ->
-                    atomically(
-                        kv,
-                        tx -> {
-                          IntStream.range(left, 65_536)
-                              .forEach(i -> tx.delete(Codec.int32().encode(i)));
-                          Throwable refusal = catchThrowable(() -> write.accept(posts.in(tx)));
-                          assertThat(refusal != null).isEqualTo(left < needed);
-                          assertThat(tx.scan(all, 100).equals(before)).isEqualTo(left < needed);
-                          throw new IllegalStateException("checked");
-                        });
-            assertThatThrownBy(attempt::run).hasMessage("checked");
-          }
-        });
+    writesByRoom.forEach((needed, write) -> {
+      for (int room = 3; room <= needed; room++) {
+        int left = room;
+        Runnable attempt =
+            () ->
+                atomically(
+                    kv,
+                    tx -> {
+                      IntStream.range(left, 65_536)
+                          .forEach(i -> tx.delete(Codec.int32().encode(i)));
+                      Throwable refusal = catchThrowable(() -> write.accept(posts.in(tx)));
+                      assertThat(refusal != null).isEqualTo(left < needed);
+                      assertThat(tx.scan(all, 100).equals(before)).isEqualTo(left < needed);
+                      throw new IllegalStateException("checked");
+                    });
+        assertThatThrownBy(attempt::run).hasMessage("checked");
+      }
+    });
   }
 }

@@ -121,11 +121,10 @@ final class Instances implements AutoCloseable {
   }
 
   static void atomically(ReplicatedKv kv, Consumer<Transaction> body) {
-    kv.transact(
-        tx -> {
-          body.accept(tx);
-          return null;
-        });
+    kv.transact(tx -> {
+      body.accept(tx);
+      return null;
+    });
   }
 
   static void together(int threads, IntConsumer work) throws Exception {

@@ -52,7 +52,7 @@ class InterruptedStreamTest {
         assertThat(Thread.interrupted()).isTrue();
       }
     } finally {
-      boolean unused = Thread.interrupted();
+      var _ = Thread.interrupted();
     }
   }
 }

@@ -75,16 +75,13 @@ class JobFaultsTest {
 
   private List<String> enqueue(int from, int to) {
     return all.kv(0)
-        .transact(
-            tx ->
-                IntStream.range(from, to)
-                    .mapToObj(i -> queue.in(tx).enqueue(new Task(i)))
-                    .toList());
+        .transact(tx ->
+            IntStream.range(from, to).mapToObj(i -> queue.in(tx).enqueue(new Task(i))).toList());
   }
 
   @AfterEach
   void stop() {
-    try (Instances unused = all) {
+    try (var _ = all) {
       hang.release(10_000);
       workers.forEach(Workers::close);
     }

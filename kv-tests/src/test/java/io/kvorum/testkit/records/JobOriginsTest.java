@@ -66,7 +66,7 @@ class JobOriginsTest {
   }
 
   private static void parse(Task task) {
-    int unused = Integer.parseInt(task.text());
+    var _ = Integer.parseInt(task.text());
   }
 
   private Workers failingWorkers() {
@@ -84,7 +84,7 @@ class JobOriginsTest {
   @Test
   void aFailureHasItsTimeProcessAndLineAlsoInTheDeadLetter() throws Exception {
     String id = queue.enqueue(new Task("x"));
-    try (Workers unused = failingWorkers()) {
+    try (var _ = failingWorkers()) {
       await(() -> jobs.find(id).orElseThrow().attempts() == 1);
       JobEntry retrying = jobs.find(id).orElseThrow();
       assertThat(retrying.failedAt()).isNull();
@@ -106,7 +106,7 @@ class JobOriginsTest {
   void aRunningJobHasItsStartAndProcessUnlessAnOlderReleaseRunsIt() throws Exception {
     String id = queue.enqueue(new Task("1"));
     CountDownLatch proceed = new CountDownLatch(1);
-    try (Workers unused = queue.work(1, job -> proceed.await())) {
+    try (Workers _ = queue.work(1, job -> proceed.await())) {
       await(() -> jobs.status().running() == 1);
       JobEntry running = jobs.find(id).orElseThrow();
       Jobs.Worker worker = jobs.workers().get(0);
@@ -127,7 +127,7 @@ class JobOriginsTest {
   @Test
   void failingJobsAreCountedAmongManyOthers() throws Exception {
     Stream.of("x", "y").forEach(text -> queue.enqueueIfAbsent(text, new Task(text)));
-    try (Workers unused = failingWorkers()) {
+    try (var _ = failingWorkers()) {
       await(() -> jobs.counts().byState().get(JobState.DELAYED).value() == 2);
     }
     assertThat(jobs.counts().failing()).isEqualTo(new Count(2, true));
@@ -149,7 +149,7 @@ class JobOriginsTest {
 
   private void fail(String... ids) throws Exception {
     Stream.of(ids).forEach(id -> queue.enqueueIfAbsent(id, new Task("x")));
-    try (Workers unused = failingWorkers()) {
+    try (var _ = failingWorkers()) {
       await(() -> Stream.of(ids).allMatch(id -> jobs.find(id).orElseThrow().attempts() == 1));
     }
   }
@@ -212,7 +212,7 @@ class JobOriginsTest {
     assertThat(jobs.isDamaged()).isFalse();
 
     queue.cancel("cancelled");
-    try (Workers unused = queue.work(1, job -> assertThat(job.id()).isNotEqualTo("dead"))) {
+    try (Workers _ = queue.work(1, job -> assertThat(job.id()).isNotEqualTo("dead"))) {
       await(() -> jobs.status().deadLetters() == 1 && jobs.status().depth() == 1);
     }
     assertThat(index()).isEmpty();
@@ -221,7 +221,7 @@ class JobOriginsTest {
   @Test
   void aHandlerGivesAJobUpInItsFirstAttempt() throws Exception {
     String id = queue.enqueue(new Task("1"));
-    try (Workers unused = queue.work(1, job -> job.giveUp("410 Gone" + "!".repeat(2000)))) {
+    try (Workers _ = queue.work(1, job -> job.giveUp("410 Gone" + "!".repeat(2000)))) {
       await(() -> jobs.status().deadLetters() == 1);
     }
     JobEntry letter = jobs.find(id).orElseThrow();
@@ -258,7 +258,7 @@ class JobOriginsTest {
           small
               .withHeaders(() -> Map.of("h", "x".repeat(3860)))
               .enqueue(new Task("x".repeat(2880)));
-      try (Workers unused =
+      try (Workers _ =
           small.work(
               1,
               job -> {

@@ -87,11 +87,10 @@ class JobVerbsTest {
   }
 
   private void drain() throws InterruptedException {
-    try (Workers unused = queue.work(1, ran::add)) {
-      await(
-          () ->
-              queue.nextOccurrences().values().stream().allMatch(now.get()::isBefore)
-                  && queue.statistics().depth() == 0);
+    try (Workers _ = queue.work(1, ran::add)) {
+      await(() ->
+          queue.nextOccurrences().values().stream().allMatch(now.get()::isBefore)
+              && queue.statistics().depth() == 0);
     }
   }
 
@@ -107,7 +106,7 @@ class JobVerbsTest {
         job -> {
           throw new IllegalStateException("outer", new IOException("root"));
         };
-    try (Workers unused = tasks().maxAttempts(maxAttempts).open(kv).work(1, failing)) {
+    try (var _ = tasks().maxAttempts(maxAttempts).open(kv).work(1, failing)) {
       await(() -> queue.find(id).orElseThrow().attempts() == 1);
     }
   }
@@ -129,19 +128,18 @@ class JobVerbsTest {
     String old = queue.enqueue(ANY);
     advance(HOUR);
 
-    assertThatThrownBy(
-            () ->
-                atomically(
-                    kv,
-                    tx -> {
-                      queue.in(tx).enqueue(ANY);
-                      assertThat(queue.in(tx).statistics().depth()).isEqualTo(2);
-                      assertThat(queue.in(tx).cancel(old)).isTrue();
-                      advance(HOUR);
-                      queue.in(tx).enqueue(ANY);
-                      assertThat(queue.in(tx).statistics().age()).isEqualTo(HOUR);
-                      throw new ArithmeticException();
-                    }))
+    assertThatThrownBy(() ->
+            atomically(
+                kv,
+                tx -> {
+                  queue.in(tx).enqueue(ANY);
+                  assertThat(queue.in(tx).statistics().depth()).isEqualTo(2);
+                  assertThat(queue.in(tx).cancel(old)).isTrue();
+                  advance(HOUR);
+                  queue.in(tx).enqueue(ANY);
+                  assertThat(queue.in(tx).statistics().age()).isEqualTo(HOUR);
+                  throw new ArithmeticException();
+                }))
         .isInstanceOf(ArithmeticException.class);
     queue.enqueue(ANY);
 
@@ -181,7 +179,7 @@ class JobVerbsTest {
     String blocked = queue.enqueue(new Task("k", 2));
     String running = queue.enqueue(ANY);
     CountDownLatch proceed = new CountDownLatch(1);
-    try (Workers unused =
+    try (Workers _ =
         queue.work(
             1,
             job -> {
@@ -228,31 +226,30 @@ class JobVerbsTest {
       List<String> before = model;
       int seed = round;
       model =
-          kv.transact(
-              tx -> {
-                Random random = new Random(seed);
-                List<String> ids = new ArrayList<>(before);
-                for (int i = 0; i < 8; i++) {
-                  String name = "n" + random.nextInt(5);
-                  switch (random.nextInt(ids.isEmpty() ? 2 : 5)) {
-                    case 0 -> ids.add(queue.in(tx).enqueue(new Task("k", i), HOUR));
-                    case 1 ->
-                        assertThat(queue.in(tx).enqueueIfAbsent(name, new Task("k", i)))
-                            .isEqualTo(!ids.contains(name) && ids.add(name));
-                    case 2 ->
-                        assertThat(queue.in(tx).cancel(ids.remove(random.nextInt(ids.size()))))
-                            .isTrue();
-                    default ->
-                        assertThat(
-                                queue
-                                    .in(tx)
-                                    .reschedule(
-                                        ids.get(random.nextInt(ids.size())), Duration.ofMinutes(i)))
-                            .isTrue();
-                  }
-                }
-                return ids;
-              });
+          kv.transact(tx -> {
+            Random random = new Random(seed);
+            List<String> ids = new ArrayList<>(before);
+            for (int i = 0; i < 8; i++) {
+              String name = "n" + random.nextInt(5);
+              switch (random.nextInt(ids.isEmpty() ? 2 : 5)) {
+                case 0 -> ids.add(queue.in(tx).enqueue(new Task("k", i), HOUR));
+                case 1 ->
+                    assertThat(queue.in(tx).enqueueIfAbsent(name, new Task("k", i)))
+                        .isEqualTo(!ids.contains(name) && ids.add(name));
+                case 2 ->
+                    assertThat(queue.in(tx).cancel(ids.remove(random.nextInt(ids.size()))))
+                        .isTrue();
+                default ->
+                    assertThat(
+                            queue
+                                .in(tx)
+                                .reschedule(
+                                    ids.get(random.nextInt(ids.size())), Duration.ofMinutes(i)))
+                        .isTrue();
+              }
+            }
+            return ids;
+          });
     }
     advance(HOUR);
     drain();
@@ -268,8 +265,7 @@ class JobVerbsTest {
     queue.enqueue(new Task("k", 2));
     fail(id, 1);
     queue.retry(id);
-    try (Workers unused =
-        queue.work(1, job -> job.postpone(HOUR, tx -> kv.counter("n").add(tx, 1)))) {
+    try (Workers _ = queue.work(1, job -> job.postpone(HOUR, tx -> kv.counter("n").add(tx, 1)))) {
       await(() -> ids(JobState.DELAYED).contains(id));
     }
     assertThat(kv.counter("n").get()).isOne();
@@ -316,11 +312,10 @@ class JobVerbsTest {
         kv,
         tx ->
             IntStream.range(0, 300)
-                .forEach(
-                    i ->
-                        queue
-                            .in(tx)
-                            .putRecurring("r" + i, Schedule.every(HOUR), new Task("k" + i, i))));
+                .forEach(i ->
+                    queue
+                        .in(tx)
+                        .putRecurring("r" + i, Schedule.every(HOUR), new Task("k" + i, i))));
     assertThat(queue.statistics().age()).isZero();
     advance(Duration.ofMinutes(80));
     assertThat(queue.statistics().age()).hasMinutes(20);
@@ -334,7 +329,7 @@ class JobVerbsTest {
           return store.call();
         };
     CountDownLatch proceed = new CountDownLatch(1);
-    try (Workers unused = tasks().open(through(kv, counting)).work(1, job -> proceed.await())) {
+    try (Workers _ = tasks().open(through(kv, counting)).work(1, job -> proceed.await())) {
       await(() -> queue.statistics().depth() == 500);
       Duration age = queue.statistics().age();
       proceed.countDown();
@@ -405,7 +400,7 @@ class JobVerbsTest {
     Duration period = Duration.ofDays(3650); // so that no occurrence passes in the cluster's time
     now.set(Instant.now());
     Instant first = queue.putRecurring("r", Schedule.every(period), ANY);
-    try (Workers unused = queue.work(1, ran::add)) {
+    try (Workers _ = queue.work(1, ran::add)) {
       advance(period.multipliedBy(9));
       await(() -> ran.size() == 1);
       now.set(first.plus(period));
@@ -425,7 +420,7 @@ class JobVerbsTest {
     queue.putRecurring("r", Schedule.every(Duration.ofDays(1)), ANY);
     WorkQueue<Task> wrong = tasks().clock(() -> now.get().plus(Duration.ofDays(days))).open(kv);
     for (WorkQueue<Task> each : List.of(wrong, queue, wrong)) {
-      try (Workers unused = each.work(1, ran::add)) {
+      try (Workers _ = each.work(1, ran::add)) {
         each.enqueue(ANY); // a worker checks the schedules before its first claim
         await(() -> queue.statistics().depth() == 0);
       }
@@ -447,7 +442,7 @@ class JobVerbsTest {
     queue.putRecurring("old", Schedule.every(HOUR), ANY);
     kv.map("q/recurring/", Codec.utf8(), Codec.utf8())
         .merge("old", "*/90 * * * * Z", (stored, cron) -> stored.replace("every PT1H", cron));
-    try (Workers unused = queue.work(1, ran::add)) {
+    try (Workers _ = queue.work(1, ran::add)) {
       for (int hours : List.of(1, 2)) {
         advance(HOUR);
         await(() -> ran.size() == hours);
@@ -541,12 +536,11 @@ class JobVerbsTest {
     WorkQueue<Task> guarded =
         tasks()
             .open(
-                kv.guardedBy(
-                    tx -> {
-                      if (isLost.get()) {
-                        throw new LockLostException("lock", new byte[1]);
-                      }
-                    }));
+                kv.guardedBy(tx -> {
+                  if (isLost.get()) {
+                    throw new LockLostException("lock", new byte[1]);
+                  }
+                }));
     isLost.set(true);
     List<Consumer<WorkQueue<Task>>> verbs =
         List.of(

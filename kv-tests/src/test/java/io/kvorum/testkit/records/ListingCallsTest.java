@@ -67,14 +67,12 @@ class ListingCallsTest {
           1,
           node ->
               OtherStores.counting(1 << 20, 512)
-                  .through(
-                      (store, method, arguments, forward) -> {
-                        if (Set.of("queryAt", "entriesAt", "scanAt", "openCursor")
-                            .contains(method)) {
-                          storeCalls.add(method);
-                        }
-                        return forward.call();
-                      })
+                  .through((store, method, arguments, forward) -> {
+                    if (Set.of("queryAt", "entriesAt", "scanAt", "openCursor").contains(method)) {
+                      storeCalls.add(method);
+                    }
+                    return forward.call();
+                  })
                   .under(node.requestTimeout(Instances.PATIENCE)));
   private final ReplicatedKv kv = group.kv();
   private final Table<Integer, Post> posts = open(kv);
@@ -158,11 +156,10 @@ class ListingCallsTest {
     KvListing<?> slow =
         open(kv.withTimeout(Duration.ofSeconds(1)))
             .entriesBy("author")
-            .filter(
-                post -> {
-                  Awaitility.await().pollDelay(Duration.ofMillis(400)).until(() -> true);
-                  return false;
-                });
+            .filter(post -> {
+              Awaitility.await().pollDelay(Duration.ofMillis(400)).until(() -> true);
+              return false;
+            });
 
     assertThatThrownBy(() -> slow.page(null, 1))
         .isInstanceOf(UnavailableException.class)
@@ -175,13 +172,12 @@ class ListingCallsTest {
   void anInterruptEndsALongCallAndARemovalCanBeRepeated() {
     fill(3_000);
     KvListing<?> interrupting =
-        byAuthor.filter(
-            post -> {
-              if (post.getValue().author == 5) {
-                Thread.currentThread().interrupt();
-              }
-              return post.getValue().author < 2;
-            });
+        byAuthor.filter(post -> {
+          if (post.getValue().author == 5) {
+            Thread.currentThread().interrupt();
+          }
+          return post.getValue().author < 2;
+        });
     for (Runnable call :
         List.<Runnable>of(
             interrupting::count,
@@ -200,14 +196,13 @@ class ListingCallsTest {
     long removed =
         posts
             .entries()
-            .filter(
-                post -> {
-                  if (isFirst.getAndSet(false)) {
-                    inAnotherThread(
-                        () -> posts.putAll(List.of(new Post(0, 0, "keep"), new Post(9, 0, ""))));
-                  }
-                  return post.getValue().text.isEmpty();
-                })
+            .filter(post -> {
+              if (isFirst.getAndSet(false)) {
+                inAnotherThread(
+                    () -> posts.putAll(List.of(new Post(0, 0, "keep"), new Post(9, 0, ""))));
+              }
+              return post.getValue().text.isEmpty();
+            })
             .removeAll();
 
     assertThat(removed).isEqualTo(2);
@@ -372,19 +367,17 @@ class ListingCallsTest {
           List<Integer> seen = new ArrayList<>();
           byAuthor.in(tx).map(KvEntry::getValue).stream()
               .limit(300)
-              .forEach(
-                  post -> {
-                    seen.add(post.id);
-                    posts.in(tx).put(new Post(post.id, post.author + 100, ""));
-                  });
+              .forEach(post -> {
+                seen.add(post.id);
+                posts.in(tx).put(new Post(post.id, post.author + 100, ""));
+              });
           assertThat(seen).hasSize(200);
         });
     assertThat(
             byAuthor
-                .map(
-                    post -> {
-                      throw new IllegalStateException();
-                    })
+                .map(post -> {
+                  throw new IllegalStateException();
+                })
                 .skip(1)
                 .count())
         .isEqualTo(199);

@@ -71,14 +71,13 @@ final class ListingModel {
     this.stores = stores;
     this.tables =
         stores.stream()
-            .map(
-                kv ->
-                    Table.builder("t", Row.class, "id", String.class)
-                        .index("plain", "a", "b")
-                        .index("tag-first", "tags[]", "b")
-                        .index("tag-last", "a", "tags[]")
-                        .uniqueIndex("unique", "ones", "tens")
-                        .open(kv))
+            .map(kv ->
+                Table.builder("t", Row.class, "id", String.class)
+                    .index("plain", "a", "b")
+                    .index("tag-first", "tags[]", "b")
+                    .index("tag-last", "a", "tags[]")
+                    .uniqueIndex("unique", "ones", "tens")
+                    .open(kv))
             .toList();
   }
 
@@ -87,15 +86,14 @@ final class ListingModel {
     ReplicatedKv kv = stores.get(at);
     long seed = random.nextLong();
     state =
-        kv.transact(
-            tx -> {
-              Actor body = new Actor(new Random(seed), at, state.copy(), tx);
-              for (int i = 0; i < 4; i++) {
-                body.write();
-                body.list(null, i == 2 && seed % 3 == 0);
-              }
-              return body.now;
-            });
+        kv.transact(tx -> {
+          Actor body = new Actor(new Random(seed), at, state.copy(), tx);
+          for (int i = 0; i < 4; i++) {
+            body.write();
+            body.list(null, i == 2 && seed % 3 == 0);
+          }
+          return body.now;
+        });
     history.put(kv.readTimestamp(), state.copy());
     switch (random.nextInt(6)) {
       case 0 -> {
@@ -263,8 +261,7 @@ final class ListingModel {
         groups = groups.filter(group -> group.getValue() % 2 == 0);
         counts.values().removeIf(count -> count % 2 != 0);
       }
-      var unused =
-          check(groups, new ArrayList<>(new LinkedHashMap<Object, Long>(counts).entrySet()));
+      var _ = check(groups, new ArrayList<>(new LinkedHashMap<Object, Long>(counts).entrySet()));
     }
 
     /** Reverses and skips both at random, and reads the listing in each way. */

@@ -48,13 +48,12 @@ class ListingModelTest {
   void whenEachStepRunsOutOfTime() {
     play(
         OtherStores.counting(20_000, 7)
-            .through(
-                (store, method, arguments, forward) -> {
-                  if (method.equals("queryAt")) {
-                    arguments[2] = (BooleanSupplier) () -> false;
-                  }
-                  return forward.call();
-                }),
+            .through((store, method, arguments, forward) -> {
+              if (method.equals("queryAt")) {
+                arguments[2] = (BooleanSupplier) () -> false;
+              }
+              return forward.call();
+            }),
         seed + 2,
         false);
   }
@@ -68,13 +67,12 @@ class ListingModelTest {
   void aStoreThatIgnoresTheTimestampOfACountIsFound() {
     OtherStores planted =
         OtherStores.counting(1_000_000, 3)
-            .through(
-                (store, method, arguments, forward) -> {
-                  if (method.equals("queryAt") && arguments[0] instanceof KeyCount) {
-                    arguments[1] = store.lastCommitTs();
-                  }
-                  return forward.call();
-                });
+            .through((store, method, arguments, forward) -> {
+              if (method.equals("queryAt") && arguments[0] instanceof KeyCount) {
+                arguments[1] = store.lastCommitTs();
+              }
+              return forward.call();
+            });
     assertThatThrownBy(() -> play(planted, seed, false))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("with At");

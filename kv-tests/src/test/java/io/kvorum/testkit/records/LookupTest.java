@@ -130,15 +130,14 @@ class LookupTest {
         for (User written : List.of(ANN, new User(1, "ann", 1))) {
           AtomicInteger runs = new AtomicInteger();
           User seen =
-              kv.transact(
-                  tx -> {
-                    User found = (isBound ? table.in(tx) : table).getBy("email", "ann");
-                    tx.put(Instances.bytes("seen"), Instances.bytes("" + found));
-                    if (runs.incrementAndGet() == 1) {
-                      Instances.inAnotherThread(() -> table.put(written));
-                    }
-                    return found;
-                  });
+              kv.transact(tx -> {
+                User found = (isBound ? table.in(tx) : table).getBy("email", "ann");
+                tx.put(Instances.bytes("seen"), Instances.bytes("" + found));
+                if (runs.incrementAndGet() == 1) {
+                  Instances.inAnotherThread(() -> table.put(written));
+                }
+                return found;
+              });
           assertThat(seen).isEqualTo(written);
         }
       }

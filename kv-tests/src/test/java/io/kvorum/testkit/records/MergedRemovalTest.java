@@ -67,10 +67,8 @@ class MergedRemovalTest {
 
       for (KvListing<String> keys : List.of(map.keys(), map.keys().underAny(List.of("a", "b")))) {
         assertThat(
-                timeOf(
-                    () ->
-                        assertThatThrownBy(keys::removeAll)
-                            .isInstanceOf(UnavailableException.class)))
+                timeOf(() ->
+                    assertThatThrownBy(keys::removeAll).isInstanceOf(UnavailableException.class)))
             .isLessThan(Duration.ofSeconds(5));
       }
     }

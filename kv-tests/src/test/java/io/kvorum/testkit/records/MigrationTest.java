@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -441,7 +440,7 @@ class MigrationTest {
             position = at;
           }
         };
-    try (BackgroundTask unused = app.members.feed(handler)) {
+    try (var _ = app.members.feed(handler)) {
       await(() -> !seen.isEmpty());
       app.accounts.remove("1@");
       app.accounts.put(Account.of(member(2)));
@@ -506,9 +505,8 @@ class MigrationTest {
               App.open(all.kv(2)).accounts.entries().map(row -> row.getValue().toMember()).stream())
           .containsExactlyInAnyOrderElementsOf(
               LongStream.range(0, 1_200)
-                  .mapToObj(
-                      id ->
-                          id % 40 < 4 ? new Member(id, "x" + id + "@", "Bo Li", null) : member(id))
+                  .mapToObj(id ->
+                      id % 40 < 4 ? new Member(id, "x" + id + "@", "Bo Li", null) : member(id))
                   .toList());
       List.of("m", "t")
           .forEach(name -> Schemas.of(all.kv(0)).check(name, defect -> fail(defect.toString())));

@@ -72,16 +72,15 @@ class NoRowMissedTest {
     try (Instances app = new Instances(Setup.NODES)) {
       Table<Integer, Event> log = log(app.kv(0), 7);
       List<Integer> handled = new ArrayList<>();
-      assertThatThrownBy(
-              () ->
-                  log.backfill(
-                      "note",
-                      (tx, event) -> {
-                        if (event.id() == 5) {
-                          throw new IllegalStateException("crashed");
-                        }
-                        tx.onCommit(commit -> handled.add(event.id()));
-                      }))
+      assertThatThrownBy(() ->
+              log.backfill(
+                  "note",
+                  (tx, event) -> {
+                    if (event.id() == 5) {
+                      throw new IllegalStateException("crashed");
+                    }
+                    tx.onCommit(commit -> handled.add(event.id()));
+                  }))
           .hasMessageContaining("row 5");
 
       log.backfill("note", (tx, event) -> tx.onCommit(commit -> handled.add(event.id())));

@@ -32,15 +32,13 @@ record OtherStores(BiFunction<Path, StoreOptions, CheckpointableStore> opener)
   }
 
   OtherStores through(Link link) {
-    return new OtherStores(
-        (directory, options) -> {
-          CheckpointableStore store = open(directory, options);
-          return proxy(
-              CheckpointableStore.class,
-              (self, method, arguments) ->
-                  link.call(
-                      store, method.getName(), arguments, () -> method.invoke(store, arguments)));
-        });
+    return new OtherStores((directory, options) -> {
+      CheckpointableStore store = open(directory, options);
+      return proxy(
+          CheckpointableStore.class,
+          (self, method, arguments) ->
+              link.call(store, method.getName(), arguments, () -> method.invoke(store, arguments)));
+    });
   }
 
   void under(KvNode.Builder node) {

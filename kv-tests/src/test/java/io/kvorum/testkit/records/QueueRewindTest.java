@@ -96,7 +96,7 @@ class QueueRewindTest {
 
   @AfterEach
   void stop() {
-    try (Instances unused = all) {
+    try (var _ = all) {
       proceed.countDown();
       end.countDown();
       workers.forEach(Workers::close);
@@ -183,7 +183,7 @@ class QueueRewindTest {
     nodes.get(0).groups().move(KeyRange.prefix(bytes("q")), "jobs", PATIENCE);
     open(nodes.get(2).kv());
     runTwoJobs();
-    var unused = nodes.get(0).groups().backup(backup);
+    var _ = nodes.get(0).groups().backup(backup);
     proceed.countDown();
     await(() -> queue.statistics().depth() == 0);
 

@@ -59,15 +59,14 @@ class RemovalTest {
           1,
           node ->
               OtherStores.counting(1 << 20, 512)
-                  .through(
-                      (store, method, arguments, forward) -> {
-                        if (arguments != null && arguments[0] instanceof KeyQuery query) {
-                          seeks.addAndGet(query.ranges().size());
-                        } else if (arguments != null && arguments[0] instanceof KeyRange) {
-                          seeks.incrementAndGet();
-                        }
-                        return forward.call();
-                      })
+                  .through((store, method, arguments, forward) -> {
+                    if (arguments != null && arguments[0] instanceof KeyQuery query) {
+                      seeks.addAndGet(query.ranges().size());
+                    } else if (arguments != null && arguments[0] instanceof KeyRange) {
+                      seeks.incrementAndGet();
+                    }
+                    return forward.call();
+                  })
                   .under(node.requestTimeout(Instances.PATIENCE)));
   private final ReplicatedKv kv = group.kv();
   private final Table<Integer, Session> sessions = open(kv);
@@ -104,13 +103,12 @@ class RemovalTest {
   void aRowStaysIfItMovesOutOfTheBoundsOrAmongTheSkippedItems() {
     IntStream.range(0, 6).forEach(id -> sessions.put(new Session(id, "ann", 10 * id)));
     KvListing<?> listing =
-        beforeEachStep(
-            step -> {
-              move(2, "ann", 5);
-              move(3, "ann", 100);
-              move(4, "bob", 11);
-              move(5, "cat", 50);
-            });
+        beforeEachStep(step -> {
+          move(2, "ann", 5);
+          move(3, "ann", 100);
+          move(4, "bob", 11);
+          move(5, "cat", 50);
+        });
 
     assertThat(listing.underAny(List.of("ann", "bob")).to(100).skip(2).removeAll()).isOne();
     assertThat(ids()).containsExactly(0, 1, 2, 3, 5);
@@ -135,23 +133,21 @@ class RemovalTest {
         kv,
         tx ->
             IntStream.range(0, 400)
-                .forEach(
-                    id ->
-                        sessions
-                            .in(tx)
-                            .put(new Session(id, "ann", id), Duration.ofSeconds(5L * (id + 1)))));
+                .forEach(id ->
+                    sessions
+                        .in(tx)
+                        .put(new Session(id, "ann", id), Duration.ofSeconds(5L * (id + 1)))));
     AtomicInteger tested = new AtomicInteger();
     KvListing<?> slow =
         sessions
             .entriesBy("user")
-            .filter(
-                row -> {
-                  assertThat(tested.incrementAndGet()).as("rows tested").isLessThan(3_000);
-                  if (tested.get() % 100 == 0) {
-                    Instances.inAnotherThread(() -> group.clock().advance(Duration.ofSeconds(5)));
-                  }
-                  return true;
-                });
+            .filter(row -> {
+              assertThat(tested.incrementAndGet()).as("rows tested").isLessThan(3_000);
+              if (tested.get() % 100 == 0) {
+                Instances.inAnotherThread(() -> group.clock().advance(Duration.ofSeconds(5)));
+              }
+              return true;
+            });
 
     assertThat(slow.removeAll()).isPositive();
     assertThat(ids()).isEmpty();
@@ -164,21 +160,17 @@ class RemovalTest {
     KvListing<?> all =
         sessions
             .entries()
-            .filter(
-                row -> {
-                  if (met.add(row.getKey()) && row.getKey() == 0) {
-                    Instances.inAnotherThread(
-                        () -> {
-                          sessions.put(new Session(0, "bob", 0));
-                          IntStream.range(990, 1_010)
-                              .forEach(
-                                  id ->
-                                      sessions.put(
-                                          new Session(id, "ann", id), Duration.ofSeconds(2)));
-                        });
-                  }
-                  return true;
+            .filter(row -> {
+              if (met.add(row.getKey()) && row.getKey() == 0) {
+                Instances.inAnotherThread(() -> {
+                  sessions.put(new Session(0, "bob", 0));
+                  IntStream.range(990, 1_010)
+                      .forEach(
+                          id -> sessions.put(new Session(id, "ann", id), Duration.ofSeconds(2)));
                 });
+              }
+              return true;
+            });
 
     assertThat(all.removeAll()).isPositive();
     assertThat(List.copyOf(met)).isSorted();
@@ -193,19 +185,17 @@ class RemovalTest {
     AtomicBoolean isBehindMarker = new AtomicBoolean();
     KvListing<?> behindMarker =
         (byIndex ? sessions.entriesBy("user") : sessions.entries())
-            .filter(
-                row -> {
-                  if (isFirstRow.getAndSet(false)) {
-                    Instances.inAnotherThread(
-                        () -> {
-                          sessions.put(new Session(0, "ann", 0, List.of(1)));
-                          IntStream.range(1_000, 1_010)
-                              .mapToObj(id -> new Session(id, "ann", id))
-                              .forEach(brief -> sessions.put(brief, Duration.ofSeconds(2)));
-                        });
-                  }
-                  return isBehindMarker.getAndSet(isBehindMarker.get() || row.getKey() == 1_050);
+            .filter(row -> {
+              if (isFirstRow.getAndSet(false)) {
+                Instances.inAnotherThread(() -> {
+                  sessions.put(new Session(0, "ann", 0, List.of(1)));
+                  IntStream.range(1_000, 1_010)
+                      .mapToObj(id -> new Session(id, "ann", id))
+                      .forEach(brief -> sessions.put(brief, Duration.ofSeconds(2)));
                 });
+              }
+              return isBehindMarker.getAndSet(isBehindMarker.get() || row.getKey() == 1_050);
+            });
 
     assertThat(behindMarker.removeAll()).isEqualTo(49);
     assertThat(ids()).allMatch(id -> id <= 1_050);
@@ -223,16 +213,15 @@ class RemovalTest {
       KvListing<?> failing =
           sessions
               .entries()
-              .filter(
-                  row -> {
-                    if (isCommitDue.getAndSet(false)) {
-                      Instances.inAnotherThread(() -> kv.put(bytes("other"), bytes("")));
-                    }
-                    if (row.getKey() == 89) {
-                      throw failure;
-                    }
-                    return true;
-                  });
+              .filter(row -> {
+                if (isCommitDue.getAndSet(false)) {
+                  Instances.inAnotherThread(() -> kv.put(bytes("other"), bytes("")));
+                }
+                if (row.getKey() == 89) {
+                  throw failure;
+                }
+                return true;
+              });
       assertThatThrownBy(failing::removeAll).isSameAs(failure);
       assertThat(ids()).hasSize(100);
     }
@@ -253,28 +242,26 @@ class RemovalTest {
     AtomicBoolean isCompacted = new AtomicBoolean();
     AtomicInteger snapshots = new AtomicInteger();
     KvListing<?> listing =
-        watched(
-            method -> {
-              if (method.equals("transact")) {
-                sessions.put(new Session(-1, "ann", 9_999));
-                isCompacted.set(snapshots.get() == 0);
-              } else if (method.equals("openCursor") && isCompacted.getAndSet(false)) {
-                snapshots.incrementAndGet();
-                throw new ReadTimestampCompactedException(1, 2);
-              }
-            });
+        watched(method -> {
+          if (method.equals("transact")) {
+            sessions.put(new Session(-1, "ann", 9_999));
+            isCompacted.set(snapshots.get() == 0);
+          } else if (method.equals("openCursor") && isCompacted.getAndSet(false)) {
+            snapshots.incrementAndGet();
+            throw new ReadTimestampCompactedException(1, 2);
+          }
+        });
 
     assertThat(listing.removeAll()).isEqualTo(3_000);
     assertThat(snapshots).hasValue(1);
     assertThat(ids()).containsExactly(-1);
 
     KvListing<?> neverReadable =
-        watched(
-            method -> {
-              if (method.equals("openCursor")) {
-                throw new ReadTimestampCompactedException(1, 2);
-              }
-            });
+        watched(method -> {
+          if (method.equals("openCursor")) {
+            throw new ReadTimestampCompactedException(1, 2);
+          }
+        });
     assertThatThrownBy(neverReadable::removeAll)
         .isInstanceOf(ReadTimestampCompactedException.class);
   }
@@ -288,17 +275,16 @@ class RemovalTest {
     AtomicInteger steps = new AtomicInteger();
     List<Integer> stepsBeforeRefusals = new ArrayList<>();
     KvListing<?> listing =
-        watched(
-            method -> {
-              if (method.equals("transact")) {
-                steps.incrementAndGet();
-              } else if (method.equals("openCursor")
-                  && (cursors.incrementAndGet() == firstRefused
-                      || (steps.get() > 0 && stepsBeforeRefusals.size() == 1))) {
-                stepsBeforeRefusals.add(steps.get());
-                throw new ReadTimestampCompactedException(1, 2);
-              }
-            });
+        watched(method -> {
+          if (method.equals("transact")) {
+            steps.incrementAndGet();
+          } else if (method.equals("openCursor")
+              && (cursors.incrementAndGet() == firstRefused
+                  || (steps.get() > 0 && stepsBeforeRefusals.size() == 1))) {
+            stepsBeforeRefusals.add(steps.get());
+            throw new ReadTimestampCompactedException(1, 2);
+          }
+        });
 
     assertThat(listing.removeAll()).isEqualTo(ROWS);
     assertThat(stepsBeforeRefusals).containsExactly(0, 1);
@@ -355,26 +341,24 @@ class RemovalTest {
     }
 
     Stream.of(records.keys().underAny(rooms), texts.keys().underAny(rooms))
-        .forEach(
-            feed -> {
-              List<Object> all = new ArrayList<>(feed.stream().toList());
-              for (int i = 0; i < all.size(); i++) {
-                assertThat(feed.to(all.get(i)).stream().toList()).isEqualTo(all.subList(0, i));
-                assertThat(feed.from(all.get(i)).stream().toList()).isEqualTo(all.subList(i, 9));
-                assertThat(feed.from(all.get(i)).count()).isEqualTo(9 - i);
-              }
-            });
+        .forEach(feed -> {
+          List<Object> all = new ArrayList<>(feed.stream().toList());
+          for (int i = 0; i < all.size(); i++) {
+            assertThat(feed.to(all.get(i)).stream().toList()).isEqualTo(all.subList(0, i));
+            assertThat(feed.from(all.get(i)).stream().toList()).isEqualTo(all.subList(i, 9));
+            assertThat(feed.from(all.get(i)).count()).isEqualTo(9 - i);
+          }
+        });
     assertThat(texts.keys().underAny(rooms).to("b").stream()).containsExactly("a0", "a1", "a3");
   }
 
   private KvListing<?> beforeEachStep(IntConsumer action) {
     AtomicInteger steps = new AtomicInteger();
-    return watched(
-        method -> {
-          if (method.equals("transact")) {
-            action.accept(steps.incrementAndGet());
-          }
-        });
+    return watched(method -> {
+      if (method.equals("transact")) {
+        action.accept(steps.incrementAndGet());
+      }
+    });
   }
 
   /* The index "user", through a store that reports its calls from now on. */

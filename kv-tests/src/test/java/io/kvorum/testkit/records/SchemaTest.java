@@ -262,7 +262,8 @@ class SchemaTest {
             "e":-9223372036854775808,"f":-0.0,"g":"NaN","h":null,"i":1.50,\
             "j":100000000000000000000},"uuid":"00000000-0000-0001-0000-000000000002",\
             "blob":"AP8=","sizes":["LARGE","SMALL"],\
-            "nested":{"1970-01-01":[null,{"sku":"\u00e9","count":1}]}}""");
+            "nested":{"1970-01-01":[null,{"sku":"\u00e9","count":1}]}}\
+            """);
   }
 
   /* Kotlin compiles a private val of a @JvmRecord to a component without an accessor. */
@@ -337,9 +338,8 @@ class SchemaTest {
 
   private static String shown(byte[] bytes) {
     return IntStream.range(0, bytes.length)
-        .mapToObj(
-            i ->
-                bytes[i] >= ' ' ? "" + (char) bytes[i] : "%" + HexFormat.of().toHexDigits(bytes[i]))
+        .mapToObj(i ->
+            bytes[i] >= ' ' ? "" + (char) bytes[i] : "%" + HexFormat.of().toHexDigits(bytes[i]))
         .collect(Collectors.joining());
   }
 
@@ -366,14 +366,13 @@ class SchemaTest {
             "gift.sku", new Cart1("", Optional.of(bad), List.of(), Map.of()),
             "lines[1].sku", new Cart1("", Optional.empty(), List.of(good, bad), Map.of()),
             "saved", new Cart1("", Optional.empty(), List.of(), Map.of(cut, good)))
-        .forEach(
-            (field, cart) -> {
-              assertThatThrownBy(() -> table.put(cart))
-                  .isInstanceOf(InvalidArgumentException.class)
-                  .hasMessageContaining("field " + field + " in \"t\"");
-              assertThatThrownBy(() -> queue.enqueue(cart))
-                  .hasMessageContaining("field " + field + " in \"q\"");
-            });
+        .forEach((field, cart) -> {
+          assertThatThrownBy(() -> table.put(cart))
+              .isInstanceOf(InvalidArgumentException.class)
+              .hasMessageContaining("field " + field + " in \"t\"");
+          assertThatThrownBy(() -> queue.enqueue(cart))
+              .hasMessageContaining("field " + field + " in \"q\"");
+        });
   }
 
   @Test
@@ -615,12 +614,12 @@ class SchemaTest {
     newer.enqueue(new Shipment2(List.of(new Line2("rug", 1, ""))));
     List<Record> ran = new CopyOnWriteArrayList<>();
 
-    try (Workers unused = old.work(1, job -> ran.add(job.payload()))) {
+    try (Workers _ = old.work(1, job -> ran.add(job.payload()))) {
       Instances.await(() -> ran.size() == 1 && old.find(id).orElseThrow().error().isPresent());
     }
     assertThat(old.find(id).orElseThrow().error().orElseThrow()).contains("field lines.note");
     assertThat(old.find(id).orElseThrow().attempts()).isZero();
-    try (Workers unused = newer.work(1, job -> ran.add(job.payload()))) {
+    try (Workers _ = newer.work(1, job -> ran.add(job.payload()))) {
       Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> old.statistics().depth() == 0);
     }
 
@@ -753,12 +752,11 @@ class SchemaTest {
   void aGuardedStoreChecksItsGuardInAnyTransaction() {
     AtomicBoolean isLost = new AtomicBoolean();
     ReplicatedKv guarded =
-        kv.guardedBy(
-            tx -> {
-              if (isLost.get()) {
-                throw new LockLostException("lock", new byte[1]);
-              }
-            });
+        kv.guardedBy(tx -> {
+          if (isLost.get()) {
+            throw new LockLostException("lock", new byte[1]);
+          }
+        });
     Table<String, User1> table = table(User1.class).open(guarded);
     WorkQueue<User1> queue = WorkQueue.builder("q", User1.class).open(guarded);
     User1 moved = new User1("a", "Oslo");
@@ -919,13 +917,12 @@ class SchemaTest {
     AtomicBoolean fails = new AtomicBoolean(true);
     var queue =
         WorkQueue.builder("q", Note.class)
-            .clock(
-                () -> {
-                  if (fails.getAndSet(false)) {
-                    throw new StackOverflowError();
-                  }
-                  return Instant.now();
-                })
+            .clock(() -> {
+              if (fails.getAndSet(false)) {
+                throw new StackOverflowError();
+              }
+              return Instant.now();
+            })
             .open(kv);
     CompletableFuture<Note> ran = new CompletableFuture<>();
     Workers workers = queue.work(1, job -> ran.complete(job.payload()));
@@ -1115,13 +1112,12 @@ class SchemaTest {
     try (var group = ThrowawayGroup.start(1, node -> {})) {
       ReplicatedKv own = isGuarded ? group.kv().guardedBy(tx -> {}) : group.kv();
       WorkQueue<User1> queue = WorkQueue.builder("ending", User1.class).open(own);
-      Workers unused = queue.work(2, job -> {});
+      Workers _ = queue.work(2, job -> {});
       queue.enqueue(new User1("a", "Rome"));
       Instances.await(() -> queue.statistics().depth() == 0);
     }
-    Instances.await(
-        () ->
-            Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().startsWith("kvorum-queue-ending")));
+    Instances.await(() ->
+        Thread.getAllStackTraces().keySet().stream()
+            .noneMatch(thread -> thread.getName().startsWith("kvorum-queue-ending")));
   }
 }

@@ -62,7 +62,7 @@ class SnapshotReportTest {
       KvNode node = cluster.awaitFollower();
       if (isSharded) {
         cluster.running().forEach(each -> each.groups().add("more", cluster.group()));
-        String unused = node.groups().get("more").awaitLeader(PATIENCE);
+        var _ = node.groups().get("more").awaitLeader(PATIENCE);
         node.groups().route(Routes.all(KvGroups.FIRST));
         node.groups().move(KeyRange.from("c".getBytes(UTF_8)), "more", PATIENCE);
       }
@@ -137,11 +137,10 @@ class SnapshotReportTest {
       await()
           .atMost(Duration.ofSeconds(40))
           .pollInterval(Duration.ofMillis(250))
-          .until(
-              () ->
-                  ledger.transfer()
-                      && catchThrowable(() -> table.get(0, then))
-                          instanceof ReadTimestampCompactedException);
+          .until(() ->
+              ledger.transfer()
+                  && catchThrowable(() -> table.get(0, then))
+                      instanceof ReadTimestampCompactedException);
     }
   }
 
@@ -162,16 +161,15 @@ class SnapshotReportTest {
     boolean transfer() {
       int id = random.nextInt(ACCOUNTS);
       long cents = 1L + random.nextInt(100);
-      return kv.transact(
-          tx -> {
-            for (int i = 0; i < tables.size(); i++) {
-              Account old = tables.get(i).in(tx).get(id);
-              long before = old == null ? 0 : old.cents();
-              tables.get(i).in(tx).put(new Account(id, before + (i == 0 ? -3 * cents : cents)));
-            }
-            kv.counter("transfers").add(tx, 1);
-            return true;
-          });
+      return kv.transact(tx -> {
+        for (int i = 0; i < tables.size(); i++) {
+          Account old = tables.get(i).in(tx).get(id);
+          long before = old == null ? 0 : old.cents();
+          tables.get(i).in(tx).put(new Account(id, before + (i == 0 ? -3 * cents : cents)));
+        }
+        kv.counter("transfers").add(tx, 1);
+        return true;
+      });
     }
 
     List<List<Account>> read(ReadOptions options) {

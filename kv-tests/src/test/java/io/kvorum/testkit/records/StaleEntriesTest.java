@@ -139,7 +139,7 @@ class StaleEntriesTest {
     atomically(
         kv,
         tx -> {
-          byte[] unused = tx.get(bytes("t/schema")); // chooses the snapshot of the index
+          var _ = tx.get(bytes("t/schema")); // chooses the snapshot of the index
           if (runs.incrementAndGet() == 1) {
             Instances.inAnotherThread(() -> table.remove("old"));
           }

@@ -233,7 +233,7 @@ class TableTest {
       List<Rated> scan =
           v2.entries().stream()
               .map(KvEntry::getValue)
-              .sorted(Comparator.comparing(Rated::age))
+              .sorted(Comparator.comparingInt(Rated::age))
               .toList();
       assertThat(v2.entriesBy("rating").under(3).stream().map(KvEntry::getValue)).isEqualTo(scan);
       assertThat(all.keys("t/index/")).hasSameSizeAs(scan);
@@ -272,10 +272,9 @@ class TableTest {
 
       List<Integer> expected =
           v1.entries().stream()
-              .flatMap(
-                  row ->
-                      row.getValue().tags().stream()
-                          .map(tag -> Map.entry(tag.toLowerCase(Locale.ROOT), row.getKey())))
+              .flatMap(row ->
+                  row.getValue().tags().stream()
+                      .map(tag -> Map.entry(tag.toLowerCase(Locale.ROOT), row.getKey())))
               .distinct()
               .sorted(Map.Entry.comparingByKey())
               .map(Map.Entry::getValue)
@@ -394,7 +393,7 @@ class TableTest {
     try (Instances all = new Instances(Setup.CLIENTS)) {
       Table<Integer, User> table = fill(indexed(), all.kv(0), 1);
       List<User> seen = new CopyOnWriteArrayList<>();
-      try (BackgroundTask unused = table.feed(new Collector(seen, new AtomicLong()))) {
+      try (var _ = table.feed(new Collector(seen, new AtomicLong()))) {
         await(() -> !seen.isEmpty());
         table.update(0, same -> same);
         table.put(user(1));

@@ -94,7 +94,7 @@ class WorkQueueTest {
 
   @AfterEach
   void nothingIsLeft() {
-    try (Instances unused = all) {
+    try (var _ = all) {
       proceed.countDown();
       workers.forEach(Workers::close);
       assertThat(all.keys("q/").stream().filter(key -> !key.startsWith("q/count/")))
@@ -158,12 +158,11 @@ class WorkQueueTest {
     isFlaky.set(false);
 
     assertThat(started).hasSize(3);
-    started.forEach(
-        (key, numbers) -> {
-          assertThat(numbers).isSorted();
-          assertThat(Set.copyOf(numbers)).hasSize(12);
-          assertThat(all.kv(0).counter("done/" + key).get()).isEqualTo(12);
-        });
+    started.forEach((key, numbers) -> {
+      assertThat(numbers).isSorted();
+      assertThat(Set.copyOf(numbers)).hasSize(12);
+      assertThat(all.kv(0).counter("done/" + key).get()).isEqualTo(12);
+    });
   }
 
   @ParameterizedTest
@@ -567,11 +566,10 @@ class WorkQueueTest {
         queue,
         1,
         job -> {
-          Throwable unused =
-              catchThrowable(
-                  () ->
-                      job.complete(
-                          tx -> counter.add(tx, job.payload().number() / (job.attempt() - 1))));
+          Throwable _ =
+              catchThrowable(() ->
+                  job.complete(
+                      tx -> counter.add(tx, job.payload().number() / (job.attempt() - 1))));
         });
     awaitEmpty();
     assertThat(counter.get()).isEqualTo(6);

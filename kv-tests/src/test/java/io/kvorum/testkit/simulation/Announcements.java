@@ -44,15 +44,14 @@ final class Announcements implements Workload {
 
   @Override
   public void act(Session session) {
-    slots.offer(
-        () -> {
-          String name = load.random.nextInt(4) + "." + names++;
-          switch (load.random.nextInt(4)) {
-            case 0 -> replace(session, name);
-            case 1 -> announceUnderLock(session, name);
-            default -> announce(session, map(session.kv()), name);
-          }
-        });
+    slots.offer(() -> {
+      String name = load.random.nextInt(4) + "." + names++;
+      switch (load.random.nextInt(4)) {
+        case 0 -> replace(session, name);
+        case 1 -> announceUnderLock(session, name);
+        default -> announce(session, map(session.kv()), name);
+      }
+    });
   }
 
   private void replace(Session session, String name) {

@@ -56,11 +56,10 @@ record AnyCall(Session session, Random random) implements BasicKv {
 
   @Override
   public Commit deletePrefix(byte[] prefix) {
-    return resolved(
-        () ->
-            random.nextBoolean()
-                ? session.call("deletePrefix", kv -> kv.deletePrefix(prefix))
-                : session.await("deletePrefixAsync", kv -> kv.deletePrefixAsync(prefix)));
+    return resolved(() ->
+        random.nextBoolean()
+            ? session.call("deletePrefix", kv -> kv.deletePrefix(prefix))
+            : session.await("deletePrefixAsync", kv -> kv.deletePrefixAsync(prefix)));
   }
 
   /** Often asks for the outcome of a write in doubt. The history then judges that answer. */

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 final class ArticleChecks {
 
   private static final Comparator<Article> BY_REVISION =
-      Comparator.comparing(Article::revision).thenComparing(Article::id);
+      Comparator.comparingInt(Article::revision).thenComparingInt(Article::id);
 
   /** A run that is thrown away may see several moments, so its flaws count only at the end. */
   final List<String> flaws = new ArrayList<>();
@@ -70,9 +70,8 @@ final class ArticleChecks {
   /** Each write has set, kept or cleared the expiry, and no index entry has outlived its row. */
   void expiries(Transaction tx) {
     List<Article> rows = rows();
-    rows.forEach(
-        row ->
-            compare("the expiry of " + row, row.expires(), table.expiryOf(row.id()).isPresent()));
+    rows.forEach(row ->
+        compare("the expiry of " + row, row.expires(), table.expiryOf(row.id()).isPresent()));
     if (!maySplit) {
       compare(
           "the entries of titles",

@@ -69,15 +69,14 @@ final class Articles implements Workload {
   public void act(Session session) {
     boolean isDue = actions < ACTIONS_A_SECOND * load.kernel.nanos() / Load.SECOND;
     if (isDue && load.isDataKept()) { // a recovery may lose the schema
-      slots.offer(
-          () -> {
-            actions++;
-            switch (load.random.nextInt(6)) {
-              case 0 -> revise(session);
-              case 1, 2 -> list(session);
-              default -> transact(session);
-            }
-          });
+      slots.offer(() -> {
+        actions++;
+        switch (load.random.nextInt(6)) {
+          case 0 -> revise(session);
+          case 1, 2 -> list(session);
+          default -> transact(session);
+        }
+      });
     }
   }
 
@@ -166,7 +165,7 @@ final class Articles implements Workload {
     KvListing<Article> lasting =
         table.entries().map(KvEntry::getValue).filter(row -> !row.expires());
     List<Article> before = lasting.stream().toList();
-    long unused = table.entriesBy("author").underAny(AUTHORS).removeAll();
+    var _ = table.entriesBy("author").underAny(AUTHORS).removeAll();
     List<Article> left =
         lasting.stream().filter(row -> row.id != PINNED.id && before.contains(row)).toList();
     load.check(left.isEmpty(), () -> "removeAll has left " + left);
@@ -180,14 +179,13 @@ final class Articles implements Workload {
         session.call(
             "transact on a table",
             kv ->
-                kv.transact(
-                    tx -> {
-                      Article next =
-                          Objects.requireNonNullElse(table.in(tx).get(PINNED.id), PINNED)
-                              .revised(PINNED.author, false);
-                      table.in(tx).put(next);
-                      return next.revision;
-                    }));
+                kv.transact(tx -> {
+                  Article next =
+                      Objects.requireNonNullElse(table.in(tx).get(PINNED.id), PINNED)
+                          .revised(PINNED.author, false);
+                  table.in(tx).put(next);
+                  return next.revision;
+                }));
     revision = Math.max(revision, written);
     load.everywhere(this::readPinned);
   }

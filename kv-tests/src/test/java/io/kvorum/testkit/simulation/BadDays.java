@@ -113,7 +113,7 @@ final class BadDays {
           if (!isDone) {
             deployment.insist("replacing " + old, replacement);
           }
-          var unused = old.stop();
+          var _ = old.stop();
         };
   }
 
@@ -127,7 +127,7 @@ final class BadDays {
   /* The peers notice an older copy only if they have met a later start of its node. */
   private void bringBackOldDisk() {
     Machine machine = deployment.any();
-    var unused = machine.stop().join();
+    var _ = machine.stop().join();
     Path copy = machine.copyOfDisk();
     machine.start();
     deployment.awaitHealthy(HEALING);
@@ -239,7 +239,7 @@ final class BadDays {
     deployment.cluster = "recovered";
     deployment.ledger = new Ledger();
     SimProcess tool = kernel.process("kv recover");
-    var unused =
+    var _ =
         tool.spawn(
                 "main",
                 () -> {
@@ -266,7 +266,7 @@ final class BadDays {
     Machine drained = deployment.add();
     drained.start();
     deployment.awaitHealthy(HEALING);
-    boolean unused =
+    boolean _ =
         deployment.insist(
             "a backup",
             node -> {

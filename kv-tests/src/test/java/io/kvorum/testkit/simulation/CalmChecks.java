@@ -91,8 +91,7 @@ final class CalmChecks {
           return found.size();
         };
     try {
-      int unused =
-          session.kv().withTimeout(Duration.ofNanos(3 * SECOND + 4 * thinks)).transact(body);
+      var _ = session.kv().withTimeout(Duration.ofNanos(3 * SECOND + 4 * thinks)).transact(body);
     } catch (KvException e) {
       load.kernel.fail(new AssertionError("quick transactions keep a slow one out", e));
     }
@@ -104,15 +103,14 @@ final class CalmChecks {
     while (slowTransactions > 0) {
       byte[] key = HOT.get(load.random.nextInt(HOT.size()));
       try {
-        boolean unused =
+        boolean _ =
             session
                 .kv()
-                .transact(
-                    tx -> {
-                      boolean exists = tx.exists(key);
-                      tx.put(key, key);
-                      return exists;
-                    });
+                .transact(tx -> {
+                  boolean exists = tx.exists(key);
+                  tx.put(key, key);
+                  return exists;
+                });
       } catch (KvException e) {
         load.kernel.fail(new AssertionError("slow transactions keep a write out", e));
       }

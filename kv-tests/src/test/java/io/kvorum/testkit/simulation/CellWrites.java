@@ -110,23 +110,21 @@ final class CellWrites {
         name,
         result,
         (kv, cell) ->
-            kv.transact(
-                tx -> {
-                  body.accept(tx, cell.key);
-                  return true;
-                }));
+            kv.transact(tx -> {
+              body.accept(tx, cell.key);
+              return true;
+            }));
   }
 
   private static void copy(ReplicatedKv kv, Cell cell) {
     byte[] original = Objects.requireNonNull(cell.range.end());
     kv.putStream(original, new ByteArrayInputStream(new byte[LONG]), YEAR);
     try {
-      kv.transact(
-          tx -> {
-            boolean isCopied = tx.copy(original, cell.key);
-            tx.delete(original);
-            return isCopied;
-          });
+      kv.transact(tx -> {
+        boolean isCopied = tx.copy(original, cell.key);
+        tx.delete(original);
+        return isCopied;
+      });
     } catch (InvalidArgumentException e) {
       throw new UnavailableException("a balance has parted the two keys", e);
     }

@@ -25,11 +25,10 @@ final class Clients {
   Clients(Deployment deployment, Callers callers) {
     this.deployment = deployment;
     this.callers = callers;
-    callers.openClientsBy(
-        process -> {
-          KvorumClient client = open(new Endpoint(process.name(), process));
-          return new Callers.Client(client.kv(), client::close);
-        });
+    callers.openClientsBy(process -> {
+      KvorumClient client = open(new Endpoint(process.name(), process));
+      return new Callers.Client(client.kv(), client::close);
+    });
   }
 
   List<String> machines() {

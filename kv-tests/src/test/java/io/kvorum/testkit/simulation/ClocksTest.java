@@ -102,7 +102,7 @@ final class ClocksTest {
       owner.pause();
       for (int life = 0; life < 10; life++) {
         restart(hosts, all, 0);
-        var unused = Hosts.at(all.get(0), kv -> Hosts.map(kv).put("k", 0L));
+        var _ = Hosts.at(all.get(0), kv -> Hosts.map(kv).put("k", 0L));
         hosts.sleep(12_000);
       }
       assertThat(List.of("dead", "dead too")).as(KEPT).allMatch(name -> isFree(hosts, name));

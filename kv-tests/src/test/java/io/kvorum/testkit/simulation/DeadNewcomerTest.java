@@ -83,10 +83,9 @@ final class DeadNewcomerTest {
       to.put("n4", "192.0.2.4:7000");
 
       leader.heldBack().put("n4", "it fetches large values");
-      process.execute(
-          () -> {
-            var unused = leader.change(from, to, from.learners());
-          });
+      process.execute(() -> {
+        var _ = leader.change(from, to, from.learners());
+      });
       kernel.sleep(SECONDS.toNanos(8));
       assertThat(newcomer.appliedPosition().index()).isPositive();
       assertThat(leader.voters().current()).doesNotContain("n4");
@@ -101,7 +100,7 @@ final class DeadNewcomerTest {
             asked.addMember("n4", "192.0.2.4:7000", Duration.ofSeconds(20));
             return true;
           };
-      boolean unused = process.spawn("test", addition::get).join();
+      boolean _ = process.spawn("test", addition::get).join();
       await(100_000, () -> newcomer.ready().isYes());
       closeAll();
     }
@@ -123,7 +122,7 @@ final class DeadNewcomerTest {
     private void closeAll() {
       for (CompletableFuture<KvNode> started : nodes) {
         KvNode node = started.join();
-        var unused = kernel.process(node.id()).spawn("test", () -> close(node)).join();
+        var _ = kernel.process(node.id()).spawn("test", () -> close(node)).join();
       }
     }
 

@@ -82,7 +82,7 @@ final class Deployment {
     anew.addresses = addresses;
     anew.added = added;
     for (int i = 0; i < shape.replicas(); i++) {
-      Machine unused = anew.add();
+      var _ = anew.add();
     }
     otherSeeds = anew.seeds();
     return anew;
@@ -195,18 +195,15 @@ final class Deployment {
       return Optional.empty();
     }
     return any()
-        .call(
-            node -> {
-              ClusterStatus status = node.cluster().status();
-              boolean isSettled =
-                  status.activity().equals("idle")
-                      && status.groups().stream()
-                          .allMatch(
-                              group ->
-                                  group.lacking() == 0
-                                      && group.voters().size() == shape.replicas());
-              return isSettled ? Optional.<String>empty() : Optional.of(status.toString());
-            })
+        .call(node -> {
+          ClusterStatus status = node.cluster().status();
+          boolean isSettled =
+              status.activity().equals("idle")
+                  && status.groups().stream()
+                      .allMatch(group ->
+                          group.lacking() == 0 && group.voters().size() == shape.replicas());
+          return isSettled ? Optional.<String>empty() : Optional.of(status.toString());
+        })
         .exceptionally(error -> Optional.of(error.toString()))
         .join();
   }
@@ -221,12 +218,11 @@ final class Deployment {
 
   /** Stops all nodes, and waits until the crashed ones have closed, too. */
   void close() {
-    machines.forEach(
-        machine -> {
-          var unused = machine.stop();
-        });
+    machines.forEach(machine -> {
+      var _ = machine.stop();
+    });
     for (int i = 0; i < closing.size(); i++) {
-      var unused = closing.get(i).join();
+      var _ = closing.get(i).join();
     }
   }
 }

@@ -247,32 +247,32 @@ final class Documents implements Workload {
     Long present = model.get(name);
     long expected = present != null && random.nextInt(4) > 0 ? present : number;
     boolean isExpected = present != null && present == expected;
-    switch (random.nextInt(7)) {
+    return switch (random.nextInt(7)) {
       case 0, 1 -> {
         model.merge(name, number, Long::sum);
-        return new Planned(Update.add(key, number), true);
+        yield new Planned(Update.add(key, number), true);
       }
       case 2 -> {
         model.merge(name, number, Math::min);
-        return new Planned(Update.min(key, number), true);
+        yield new Planned(Update.min(key, number), true);
       }
       case 3 -> {
         model.merge(name, number, Math::max);
-        return new Planned(Update.max(key, number), true);
+        yield new Planned(Update.max(key, number), true);
       }
       case 4 -> {
         model.putIfAbsent(name, number);
-        return new Planned(Update.putIfAbsent(key, bytes(number)), present == null);
+        yield new Planned(Update.putIfAbsent(key, bytes(number)), present == null);
       }
       case 5 -> {
         model.replace(name, expected, number);
-        return new Planned(Update.compareAndSet(key, bytes(expected), bytes(number)), isExpected);
+        yield new Planned(Update.compareAndSet(key, bytes(expected), bytes(number)), isExpected);
       }
       default -> {
         model.remove(name, expected);
-        return new Planned(Update.compareAndDelete(key, bytes(expected)), isExpected);
+        yield new Planned(Update.compareAndDelete(key, bytes(expected)), isExpected);
       }
-    }
+    };
   }
 
   /* The first update is the condition that nothing has changed since the read. */

@@ -28,7 +28,7 @@ final class FailingMoves {
     kernel.expect(FAILED);
     for (String step : List.of(BEGINS, HAS_COPIED, HAS_CLOSED)) {
       kernel.countCalls(
-          "step: " + step + " of a move", "RangeMigration." + step, unused -> reached(step));
+          "step: " + step + " of a move", "RangeMigration." + step, _ -> reached(step));
     }
   }
 

@@ -61,7 +61,7 @@ final class Faults {
                     down(
                         machine,
                         () -> {
-                          var unused = machine.stop();
+                          var _ = machine.stop();
                         })),
             new Kind("crash of a client", 1, machine -> crashClient()),
             new Kind("pause", 2, machine -> hold(machine, SimProcess::pause)),

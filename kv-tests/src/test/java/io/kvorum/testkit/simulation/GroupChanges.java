@@ -9,7 +9,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.Routes;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.internal.lock.LockKeys;
-import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.records.WorkQueue;
@@ -146,16 +145,15 @@ final class GroupChanges {
     WorkQueue<Task> queue = WorkQueue.builder("work-" + ++names, Task.class).open(session.kv());
     CompletableFuture<Task> ran = new CompletableFuture<>();
     Workers workers = queue.work(1, job -> ran.complete(job.payload()));
-    checks.add(
-        () -> {
-          if (!session.isGone()) {
-            if (!attempt(session, same -> queue.enqueue(new Task(1))).join()) {
-              throw new AssertionError(session.name() + " cannot enqueue in a healthy cluster");
-            }
-            session.awaitFollower("a worker", LockKeys.ALL, ran::isDone);
-          }
-          session.process().execute(() -> workers.close(Duration.ZERO));
-        });
+    checks.add(() -> {
+      if (!session.isGone()) {
+        if (!attempt(session, same -> queue.enqueue(new Task(1))).join()) {
+          throw new AssertionError(session.name() + " cannot enqueue in a healthy cluster");
+        }
+        session.awaitFollower("a worker", LockKeys.ALL, ran::isDone);
+      }
+      session.process().execute(() -> workers.close(Duration.ZERO));
+    });
   }
 
   /** One caller gets the lock before the event. The others wait, and get it in turn afterwards. */
@@ -165,14 +163,13 @@ final class GroupChanges {
         attempt(
             session,
             same -> {
-              try (HeldLock unused = lease.lock("one", PATIENCE)) {
+              try (var _ = lease.lock("one", PATIENCE)) {
                 boolean unusedEnd = release.join();
               }
             });
-    checks.add(
-        () -> {
-          session.awaitFollower("a claim", LockKeys.ALL, ended::isDone);
-          session.process().execute(lease::close);
-        });
+    checks.add(() -> {
+      session.awaitFollower("a claim", LockKeys.ALL, ended::isDone);
+      session.process().execute(lease::close);
+    });
   }
 }

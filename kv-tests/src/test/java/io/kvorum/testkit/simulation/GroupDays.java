@@ -59,13 +59,11 @@ final class GroupDays {
     if (deployment.shape.isPlaced()) {
       int spare = deployment.machines.size() - deployment.shape.replicas();
       List<Machine> drained = old.stream().limit(spare).toList();
-      drained.forEach(
-          machine ->
-              operator.insist(
-                  "draining " + machine, node -> node.cluster().drain(machine.id, HEALING)));
-      drained.forEach(
-          machine ->
-              operator.insist("undraining " + machine, node -> node.cluster().undrain(machine.id)));
+      drained.forEach(machine ->
+          operator.insist(
+              "draining " + machine, node -> node.cluster().drain(machine.id, HEALING)));
+      drained.forEach(machine ->
+          operator.insist("undraining " + machine, node -> node.cluster().undrain(machine.id)));
       return;
     }
     List<Machine> others = new ArrayList<>(deployment.machines);
@@ -125,7 +123,7 @@ final class GroupDays {
     lose(lost);
     kernel.note("OPERATOR recovers " + GROUP + " at " + left);
     SimProcess tool = kernel.process("kv recover");
-    var unused =
+    var _ =
         tool.spawn(
                 "main",
                 () -> {
@@ -162,10 +160,9 @@ final class GroupDays {
   /** The running nodes that have a replica, in random order. */
   private List<Machine> members() {
     List<Machine> members = new ArrayList<>(deployment.machines);
-    members.removeIf(
-        machine ->
-            machine.node() == null
-                || !machine.call(node -> node.groups().all().containsKey(GROUP)).join());
+    members.removeIf(machine ->
+        machine.node() == null
+            || !machine.call(node -> node.groups().all().containsKey(GROUP)).join());
     Collections.shuffle(members, random);
     return members;
   }

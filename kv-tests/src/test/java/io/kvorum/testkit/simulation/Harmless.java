@@ -123,7 +123,7 @@ final class Harmless {
     while (!put.isDone()) {
       step();
     }
-    var unused = put.join();
+    var _ = put.join();
     mend.run();
     watchFor(2);
   }
@@ -132,19 +132,18 @@ final class Harmless {
     mirrors.put(
         Objects.requireNonNull(machine.life()),
         machine
-            .call(
-                node -> {
-                  node.addTimeObserver(
-                      new TimeObserver() {
-                        @Override
-                        public void logFsynced(long nanos) {
-                          throwAny();
-                        }
-                      });
-                  KvMirror<String, String> mirror = notes(node).mirror(100, PATIENCE);
-                  mirror.onChange((key, before, now) -> throwAny());
-                  return mirror;
-                })
+            .call(node -> {
+              node.addTimeObserver(
+                  new TimeObserver() {
+                    @Override
+                    public void logFsynced(long nanos) {
+                      throwAny();
+                    }
+                  });
+              KvMirror<String, String> mirror = notes(node).mirror(100, PATIENCE);
+              mirror.onChange((key, before, now) -> throwAny());
+              return mirror;
+            })
             .join());
   }
 
@@ -172,23 +171,22 @@ final class Harmless {
 
   /* The calls only give the guards work to watch. They may time out behind a long write. */
   private void step() {
-    var unused =
+    var _ =
         cluster
             .any()
-            .call(
-                node -> {
-                  switch (random.nextInt(6)) {
-                    case 0 -> SimulatedStart.exhaustHeap(node);
-                    case 1 -> node.kv().transactAsync(tx -> throwAny()).join();
-                    case 2 ->
-                        node.groups()
-                            .all()
-                            .values()
-                            .forEach(group -> group.kv().delete(new byte[] {'k'}));
-                    default -> notes(node).put(node.id(), Long.toString(kernel.nanos()));
-                  }
-                  return notes(node).get(node.id());
-                });
+            .call(node -> {
+              switch (random.nextInt(6)) {
+                case 0 -> SimulatedStart.exhaustHeap(node);
+                case 1 -> node.kv().transactAsync(tx -> throwAny()).join();
+                case 2 ->
+                    node.groups()
+                        .all()
+                        .values()
+                        .forEach(group -> group.kv().delete(new byte[] {'k'}));
+                default -> notes(node).put(node.id(), Long.toString(kernel.nanos()));
+              }
+              return notes(node).get(node.id());
+            });
     kernel.sleep(STEP_NANOS);
     judge();
   }

@@ -97,13 +97,12 @@ final class HotRowsTest {
         for (int i = 0; i < CALLERS; i++) {
           ListClient client = new ListClient(history, machine.name + i, names, elements, random);
           callers.add(
-              machine.call(
-                  node -> {
-                    for (int call = 0; call < CALLS; call++) {
-                      Outcome unused = client.call(new Calls(node.kv(), names, random));
-                    }
-                    return true;
-                  }));
+              machine.call(node -> {
+                for (int call = 0; call < CALLS; call++) {
+                  var _ = client.call(new Calls(node.kv(), names, random));
+                }
+                return true;
+              }));
         }
       }
       while (!callers.stream().allMatch(CompletableFuture::isDone)) {

@@ -122,17 +122,16 @@ final class JobVerbs {
   }
 
   void complete(Session session, Job<Queues.Task> job) {
-    job.complete(
-        tx -> {
-          if (job.payload().kind().equals(TICK)) {
-            ticks(session).in(tx).merge(job.id(), 1L, Long::sum);
-            return;
-          }
-          Expected own = new Expected(job.id(), job.headers().getOrDefault("serial", "none"));
-          if (!model(session).in(tx).remove(job.payload().number(), own)) {
-            model(session).in(tx).put(-1L, own);
-          }
-        });
+    job.complete(tx -> {
+      if (job.payload().kind().equals(TICK)) {
+        ticks(session).in(tx).merge(job.id(), 1L, Long::sum);
+        return;
+      }
+      Expected own = new Expected(job.id(), job.headers().getOrDefault("serial", "none"));
+      if (!model(session).in(tx).remove(job.payload().number(), own)) {
+        model(session).in(tx).put(-1L, own);
+      }
+    });
   }
 
   /** Checks the model once the queue is empty. */

@@ -108,7 +108,7 @@ final class LargeValues implements Workload {
 
   /* A copy must stay whole when its original is overwritten and collected. */
   private void readCopy(Session session, Overwrites key) {
-    int unused = numberAt(session, key.name + COPY, true);
+    var _ = numberAt(session, key.name + COPY, true);
   }
 
   private Commit write(Session session, byte[] key, GeneratedValue value) {
@@ -147,7 +147,7 @@ final class LargeValues implements Workload {
             "putStream",
             () -> {
               try {
-                Commit unused = session.kv().putStream(Latin.bytes(key.name), failing);
+                var _ = session.kv().putStream(Latin.bytes(key.name), failing);
                 return false;
               } catch (UncheckedIOException e) {
                 return true;

@@ -54,7 +54,7 @@ final class Lists implements Workload, Watch.Events {
   @Override
   public void act(Session session) {
     watch.tend(session);
-    var unused = client(session).call(new Calls(session));
+    var _ = client(session).call(new Calls(session));
   }
 
   private ListClient client(Session session) {

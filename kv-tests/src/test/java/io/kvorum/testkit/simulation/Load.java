@@ -146,14 +146,13 @@ final class Load {
     kernel.stalls().renew();
     sprinting = workload;
     BooleanSupplier goesOn = () -> left[0] > 0 && kernel.nanos() < end;
-    everywhere(
-        session -> {
-          while (goesOn.getAsBoolean() && session.goesOn()) {
-            left[0]--;
-            attempt(workload::rush, session);
-            kernel.sleep(random.nextLong(think));
-          }
-        });
+    everywhere(session -> {
+      while (goesOn.getAsBoolean() && session.goesOn()) {
+        left[0]--;
+        attempt(workload::rush, session);
+        kernel.sleep(random.nextLong(think));
+      }
+    });
     while (goesOn.getAsBoolean()) {
       beside.accept(workload.borders().stream().map(Latin::bytes).toList());
     }
@@ -177,16 +176,15 @@ final class Load {
   private void checkSideBySide(List<Consumer<Session>> checks) {
     List<Caller> live = callers.live();
     checks.stream()
-        .map(
-            check -> {
-              Caller caller = live.get(random.nextInt(live.size()));
-              return caller.process.spawn(
-                  "promise",
-                  () -> {
-                    check.accept(new Session(this, caller, 0));
-                    return true;
-                  });
-            })
+        .map(check -> {
+          Caller caller = live.get(random.nextInt(live.size()));
+          return caller.process.spawn(
+              "promise",
+              () -> {
+                check.accept(new Session(this, caller, 0));
+                return true;
+              });
+        })
         .toList()
         .forEach(CompletableFuture::join);
   }
@@ -269,6 +267,7 @@ final class Load {
   }
 
   /** The same for workloads that a scenario has run by itself. */
+  @SuppressWarnings("ReferenceEquality")
   void judge(List<Workload> workloads, ReplicatedKv healed) {
     SimProcess process =
         callers.live().stream()
@@ -277,14 +276,13 @@ final class Load {
             .findFirst()
             .orElse(SimProcess.current());
     CompletableFuture<@Nullable Void> judged = new CompletableFuture<>();
-    process.execute(
-        () -> {
-          Caller caller = new Caller(process, healed);
-          Session session = new Session(this, caller, 0);
-          workloads.forEach(workload -> judge(workload, session));
-          caller.closeKept();
-          judged.complete(null);
-        });
+    process.execute(() -> {
+      Caller caller = new Caller(process, healed);
+      Session session = new Session(this, caller, 0);
+      workloads.forEach(workload -> judge(workload, session));
+      caller.closeKept();
+      judged.complete(null);
+    });
     judged.join();
   }
 
@@ -459,11 +457,10 @@ final class Load {
 
   private void run(SimProcess process, Runnable action) {
     actions++;
-    process.execute(
-        () -> {
-          action.run();
-          actions--;
-        });
+    process.execute(() -> {
+      action.run();
+      actions--;
+    });
   }
 
   private static String nameOf(Workload workload) {

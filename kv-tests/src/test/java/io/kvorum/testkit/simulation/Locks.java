@@ -3,7 +3,6 @@ package io.kvorum.testkit.simulation;
 
 import static io.kvorum.testkit.simulation.Load.MILLI;
 
-import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
@@ -90,7 +89,7 @@ final class Locks implements Workload {
       if (load.random.nextInt(5) == 0) {
         writeDuringForcedRelease(session);
       } else if (lock.equals(election) && load.random.nextInt(3) == 0) {
-        boolean unused = runAsLeader(session, wait);
+        var _ = runAsLeader(session, wait);
       } else if (load.random.nextInt(3) > 0) {
         long began = load.kernel.nanos();
         HeldLock held = use(session, session.lease(), lock, wait, hold);
@@ -116,7 +115,7 @@ final class Locks implements Workload {
     try (Lease lease = Lease.open(session.kv(), Duration.ofSeconds(10))) {
       for (Lock lock : locks) {
         for (int i = 0; i < lock.permits; i++) {
-          HeldLock unused = use(session, lease, lock, Duration.ofSeconds(30), 0);
+          var _ = use(session, lease, lock, Duration.ofSeconds(30), 0);
         }
       }
     }
@@ -137,8 +136,7 @@ final class Locks implements Workload {
             repeated.complete(true);
           }
         };
-    try (BackgroundTask unused =
-        lease.runAsLeader(election.name, session.name(), Duration.ofMillis(50), task)) {
+    try (var _ = lease.runAsLeader(election.name, session.name(), Duration.ofMillis(50), task)) {
       return repeated.completeOnTimeout(false, wait.toMillis(), TimeUnit.MILLISECONDS).join();
     }
   }
@@ -207,7 +205,7 @@ final class Locks implements Workload {
   }
 
   private List<String> holdersTold(Lease rival) {
-    try (HeldLock unused = rival.lead(election.name, "rival", Duration.ZERO)) {
+    try (var _ = rival.lead(election.name, "rival", Duration.ZERO)) {
       return List.of("rival");
     } catch (LockBusyException e) {
       return e.holders();
@@ -257,22 +255,20 @@ final class Locks implements Workload {
       return;
     }
     List<HeldLock> believers = new ArrayList<>();
-    together.forEach(
-        (held, holder) ->
-            holder
-                .process()
-                .execute(
-                    () -> {
-                      if (!held.isHeld() || holder.hasCrashed()) {
-                        lock.holders.remove(held);
-                      } else {
-                        believers.add(held);
-                        checkExclusion(
-                            believers.size() <= lock.permits,
-                            believers,
-                            () -> lock.name + " has too many holders, one with " + newest.token());
-                      }
-                    }));
+    together.forEach((held, holder) ->
+        holder
+            .process()
+            .execute(() -> {
+              if (!held.isHeld() || holder.hasCrashed()) {
+                lock.holders.remove(held);
+              } else {
+                believers.add(held);
+                checkExclusion(
+                    believers.size() <= lock.permits,
+                    believers,
+                    () -> lock.name + " has too many holders, one with " + newest.token());
+              }
+            }));
   }
 
   private void checkExclusion(boolean holds, List<HeldLock> believers, Supplier<String> violation) {
@@ -345,7 +341,7 @@ final class Locks implements Workload {
 
   private void writeBesideSuccessor(Session session, HeldLock former) {
     try (Lease rival = session.openLease();
-        HeldLock unused = session.guarded("lock", () -> rival.lock(former.name(), Duration.ZERO))) {
+        HeldLock _ = session.guarded("lock", () -> rival.lock(former.name(), Duration.ZERO))) {
       boolean isWritten =
           session.call("guardedBy", kv -> writeGuarded(kv, former, new ArrayList<>()));
       load.check(!isWritten, () -> former.name() + " guards a write while its successor holds it");

@@ -134,7 +134,7 @@ final class Machine {
         new Life(process, deployment.hostFor(new Endpoint(name, process), disk), directory);
     life = begun;
     CompletableFuture<?> before = stopped;
-    var unused =
+    var _ =
         process
             .spawn(
                 "main",
@@ -197,7 +197,7 @@ final class Machine {
         && !deployment.mayRefuse()) {
       kernel.fail(new AssertionError(name + " has stopped for good", why));
     }
-    var unused = stop();
+    var _ = stop();
     int ended = lives;
     kernel
         .process("world")
@@ -253,7 +253,7 @@ final class Machine {
       throw new UncheckedIOException(e);
     }
     directory = copyOfDisk();
-    var unused = close(ending);
+    var _ = close(ending);
   }
 
   private CompletableFuture<?> close(Life ending) {

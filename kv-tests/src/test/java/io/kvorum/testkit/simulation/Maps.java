@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation;
 
-import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvListing;
@@ -102,7 +101,7 @@ final class Maps implements Workload {
     FedCopy<Key> fed = new FedCopy<>();
     try (KvMirror<Key, Long> mirror =
             session.guarded("mirror", () -> map.mirror(100, Session.LONG_TIMEOUT));
-        BackgroundTask unused = map.feed(fed)) {
+        var _ = map.feed(fed)) {
       for (int i = 0; i < STEPS && session.goesOn(); i++) {
         switch (load.random.nextInt(5)) {
           case 0 -> view(session, map, model);

@@ -4,7 +4,6 @@ package io.kvorum.testkit.simulation;
 import static io.kvorum.testkit.simulation.Load.MILLI;
 import static io.kvorum.testkit.simulation.Load.SECOND;
 
-import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.FeedHandler;
 import io.kvorum.api.KvException;
 import io.kvorum.api.KvMirror;
@@ -55,7 +54,7 @@ final class Mirrors implements Workload {
     }
     Feed feed = new Feed(session);
     try (KvMirror<String, Long> mirror = open(session);
-        BackgroundTask unused = Tallies.map(session.kv()).feed(feed)) {
+        var _ = Tallies.map(session.kv()).feed(feed)) {
       long written = checkOwnWrite(session, mirror);
       long end = load.kernel.nanos() + 30 * SECOND;
       while (feed.position < written) {
@@ -70,16 +69,15 @@ final class Mirrors implements Workload {
         session.guarded("mirror", () -> Tallies.map(session.kv()).mirror(10, Session.LONG_TIMEOUT));
     Map<String, Long> told = new HashMap<>();
     try {
-      mirror.replayAndListen(
-          (name, before, now) -> {
-            boolean rises =
-                now != null
-                    && Objects.equals(told.put(name, now), before)
-                    && (before == null || now == before + 1 || (now > before && load.forgets()));
-            load.check(
-                rises || session.hasCrashed(),
-                () -> "a mirror of tally " + name + " goes from " + before + " to " + now);
-          });
+      mirror.replayAndListen((name, before, now) -> {
+        boolean rises =
+            now != null
+                && Objects.equals(told.put(name, now), before)
+                && (before == null || now == before + 1 || (now > before && load.forgets()));
+        load.check(
+            rises || session.hasCrashed(),
+            () -> "a mirror of tally " + name + " goes from " + before + " to " + now);
+      });
     } catch (KvException e) {
       mirror.close();
       throw e;

@@ -36,7 +36,8 @@ public final class Mutate {
         --only MUTANT     try this mutant in place of the drawn ones; may be repeated
         --list            print the mutants, and run nothing
         --scenario CLASS  run another scenario
-        -D..., -X...      an option of the JVM""";
+        -D..., -X...      an option of the JVM\
+      """;
 
   /** The code for reads, writes, transactions, locks, watches and moves. */
   private static final List<String> PACKAGES =
@@ -202,9 +203,8 @@ public final class Mutate {
         all.stream()
             .filter(trial -> trial.reach.differences() > 0)
             .sorted(
-                Comparator.comparingDouble(
-                    trial ->
-                        trial.cost.toMillis() / Math.log1p((double) trial.reach.differences())))
+                Comparator.comparingDouble(trial ->
+                    trial.cost.toMillis() / Math.log1p((double) trial.reach.differences())))
             .toList();
     for (Trial trial : promising) {
       String failure = plant(mutant, trial).failure();

@@ -96,12 +96,11 @@ final class OneGroupCostTest {
 
   private Map<String, Map<String, Long>> compare(Path dir, boolean localReads) {
     Assumptions.assumeTrue(TestWorld.isSimulated(), "only the simulation counts calls");
-    COUNTED.forEach(
-        (what, methods) -> {
-          counts.put(what, 0L);
-          methods.forEach(method -> Kernel.current().countCalls(what, method));
-          Kernel.current().onCount(what, () -> counts.merge(what, 1L, Long::sum));
-        });
+    COUNTED.forEach((what, methods) -> {
+      counts.put(what, 0L);
+      methods.forEach(method -> Kernel.current().countCalls(what, method));
+      Kernel.current().onCount(what, () -> counts.merge(what, 1L, Long::sum));
+    });
     // The one exception: after each read, a client's watch asks whether its keys have moved.
     Kernel.current().countCalls("a watch checks", "WatchedShards.areComplete");
     Kernel.current()
@@ -111,9 +110,8 @@ final class OneGroupCostTest {
 
     assertThat(
             alone.keySet().stream()
-                .filter(
-                    call ->
-                        exceeds(requireNonNull(sharded.get(call)), requireNonNull(alone.get(call))))
+                .filter(call ->
+                    exceeds(requireNonNull(sharded.get(call)), requireNonNull(alone.get(call))))
                 .map(call -> call + " costs " + sharded.get(call) + ", not " + alone.get(call)))
         .isEmpty();
     for (String write : List.of("put", "transaction", "row and job")) {
@@ -134,7 +132,7 @@ final class OneGroupCostTest {
       KvNode leader = cluster.awaitLeader();
       if (isSharded) {
         cluster.running().forEach(node -> node.groups().add("t", cluster.group()));
-        String unused = leader.groups().get("t").awaitLeader(PATIENCE);
+        var _ = leader.groups().get("t").awaitLeader(PATIENCE);
         leader.groups().get("t").transferLeadership(leader.id(), PATIENCE);
         leader.groups().route(Routes.all(KvGroups.FIRST));
         leader.groups().move(KeyRange.prefix("t.".getBytes(UTF_8)), "t", PATIENCE);
@@ -149,14 +147,13 @@ final class OneGroupCostTest {
                   cluster.awaitFollower().kv(),
                   "client",
                   client.kv()))
-          .forEach(
-              (place, kv) -> {
-                isAtClient = place.equals("client");
-                eachCall(
-                    kv,
-                    rows(leader.kv()),
-                    (name, call) -> costs.put(place + ": " + name, costOf(call, leader)));
-              });
+          .forEach((place, kv) -> {
+            isAtClient = place.equals("client");
+            eachCall(
+                kv,
+                rows(leader.kv()),
+                (name, call) -> costs.put(place + ": " + name, costOf(call, leader)));
+          });
       return costs;
     }
   }
@@ -210,16 +207,15 @@ final class OneGroupCostTest {
     measured.accept(
         "row and job",
         () ->
-            kv.transact(
-                tx -> {
-                  Row row = newRow();
-                  rows.in(tx).insert(row);
-                  return jobs.in(tx).enqueue(row);
-                }));
+            kv.transact(tx -> {
+              Row row = newRow();
+              rows.in(tx).insert(row);
+              return jobs.in(tx).enqueue(row);
+            }));
     measured.accept("listing of jobs", () -> jobs.jobs(JobState.WAITING, null, 3));
 
     Semaphore done = new Semaphore(0);
-    try (Workers unused =
+    try (Workers _ =
         jobs.work(
             1,
             job -> {
@@ -248,7 +244,7 @@ final class OneGroupCostTest {
       sleep(110);
       counts.replaceAll((what, count) -> 0L);
       long before = entries(leader);
-      Object unused = call.get();
+      var _ = call.get();
       sleep(10); // for the work that follows its answer
       counts.put(ENTRIES, entries(leader) - before);
       counts.forEach((what, count) -> least.merge(what, count, Math::min));

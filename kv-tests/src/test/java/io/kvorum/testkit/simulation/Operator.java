@@ -94,7 +94,7 @@ final class Operator {
   /** Starts the cluster, and gives it its groups and routes. */
   void setUp() {
     for (int i = 0; i < shape.nodes(); i++) {
-      Machine unused = deployment.add();
+      var _ = deployment.add();
     }
     for (Machine machine : deployment.machines) {
       machine.start();
@@ -136,13 +136,12 @@ final class Operator {
   }
 
   static void at(Machine machine, Consumer<KvNode> call) {
-    var unused =
+    var _ =
         machine
-            .call(
-                node -> {
-                  call.accept(node);
-                  return true;
-                })
+            .call(node -> {
+              call.accept(node);
+              return true;
+            })
             .join();
   }
 
@@ -153,7 +152,7 @@ final class Operator {
 
   void insist(String what, Consumer<KvNode> call) {
     kernel.note("OPERATOR " + what);
-    boolean unused =
+    boolean _ =
         deployment.insist(
             what,
             node -> {
@@ -175,28 +174,26 @@ final class Operator {
     kernel.note("OPERATOR " + procedure.name + " at " + machine);
     running =
         machine
-            .call(
-                node -> {
-                  procedure.steps.accept(node);
-                  kernel.count("procedure: " + procedure.name);
-                  return true;
-                })
-            .exceptionally(
-                error -> {
-                  Throwable cause = CompletionCause.of(error);
-                  kernel.remark("OPERATOR " + procedure.name + " has failed: " + cause);
-                  if (!(cause instanceof KvException
-                      || cause instanceof InvalidArgumentException
-                      || DiskFailure.isBehind(cause))) {
-                    kernel.fail(cause);
-                  }
-                  return false;
-                });
+            .call(node -> {
+              procedure.steps.accept(node);
+              kernel.count("procedure: " + procedure.name);
+              return true;
+            })
+            .exceptionally(error -> {
+              Throwable cause = CompletionCause.of(error);
+              kernel.remark("OPERATOR " + procedure.name + " has failed: " + cause);
+              if (!(cause instanceof KvException
+                  || cause instanceof InvalidArgumentException
+                  || DiskFailure.isBehind(cause))) {
+                kernel.fail(cause);
+              }
+              return false;
+            });
   }
 
   /** Waits for the procedure and the questions under way, and takes back the marks of drains. */
   void finish() {
-    var unused = running.join();
+    var _ = running.join();
     isFinishing = true;
     while (!questions.isEmpty()) { // the end of a fault may add one meanwhile
       var unusedAnswer = questions.remove(0).join();
@@ -254,7 +251,7 @@ final class Operator {
     } else if (random.nextInt(3) == 0) {
       begin(new Procedure("transfer", this::transfer));
     }
-    var unused = running.join();
+    var _ = running.join();
     kernel.sleep(MILLISECONDS.toNanos(random.nextInt(1, 200)));
   }
 
@@ -328,22 +325,21 @@ final class Operator {
     after.keySet().removeIf(group -> isRetiring && group.endsWith("/g1"));
     for (String node : answer.getNow(List.of())) {
       kernel.count("procedure: can_stop says yes");
-      before.forEach(
-          (group, voters) -> {
-            if (voters.equals(after.get(group))
-                && hasMajority(voters, up, "")
-                && !hasMajority(voters, up, node)) {
-              throw new AssertionError(
-                  String.format(
-                      Locale.ROOT,
-                      "%s says that %s can be stopped, but %s has the voters %s, and only %s run",
-                      asked,
-                      node,
-                      group,
-                      voters,
-                      up));
-            }
-          });
+      before.forEach((group, voters) -> {
+        if (voters.equals(after.get(group))
+            && hasMajority(voters, up, "")
+            && !hasMajority(voters, up, node)) {
+          throw new AssertionError(
+              String.format(
+                  Locale.ROOT,
+                  "%s says that %s can be stopped, but %s has the voters %s, and only %s run",
+                  asked,
+                  node,
+                  group,
+                  voters,
+                  up));
+        }
+      });
     }
   }
 

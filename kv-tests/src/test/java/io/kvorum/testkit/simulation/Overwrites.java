@@ -42,7 +42,7 @@ final class Overwrites {
     writes.add(write);
     long began = load.kernel.nanos();
     try {
-      Commit unused = call.apply(value);
+      var _ = call.apply(value);
       write.acknowledged = load.kernel.nanos();
       overwritten = Math.max(overwritten, began);
     } catch (TryLaterException | ConflictException e) {

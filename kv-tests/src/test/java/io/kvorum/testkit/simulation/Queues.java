@@ -97,12 +97,10 @@ final class Queues implements Workload {
     session.call(
         "enqueue",
         kv ->
-            kv.transact(
-                tx ->
-                    queue
-                        .in(tx)
-                        .enqueue(
-                            new Task(kind, sent(kv).in(tx).merge(kind, 1L, Long::sum)), delay)));
+            kv.transact(tx ->
+                queue
+                    .in(tx)
+                    .enqueue(new Task(kind, sent(kv).in(tx).merge(kind, 1L, Long::sum)), delay)));
   }
 
   private void handle(Session session, Job<Task> job) throws IOException {
@@ -139,7 +137,7 @@ final class Queues implements Workload {
     byCaller.remove(session.name());
     WorkQueue<Task> queue = open(session);
     queue.removeRecurring(JobVerbs.TICK);
-    try (Workers unused = queue.work(4, job -> handle(session, job))) {
+    try (Workers _ = queue.work(4, job -> handle(session, job))) {
       long end = load.kernel.nanos() + 120 * SECOND;
       for (var left = queue.statistics();
           left.depth() != 0 || left.deadLetters() != 0;

@@ -4,7 +4,6 @@ package io.kvorum.testkit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
@@ -192,7 +191,7 @@ abstract class RaftGroupContract {
             in(
                 leader.self(),
                 () -> {
-                  Commit unused = node.kv().put(new byte[] {1}, new byte[200_000]);
+                  var _ = node.kv().put(new byte[] {1}, new byte[200_000]);
                   return leader.firstIndex() > lacks;
                 }));
     assertThat(leader.holds(new LogPosition(leader.term(), lacks))).isFalse();
@@ -229,7 +228,7 @@ abstract class RaftGroupContract {
     Thread closer = stopAside(others.get(1));
     LogPosition dead = new LogPosition(old.term(), old.lastIndex() + 1);
     for (int i = 0; i < DEAD_ENTRIES; i++) {
-      var unused = old.propose(Command.valid());
+      var _ = old.propose(Command.valid());
     }
     long end = dead.index() + DEAD_ENTRIES - 1;
     await("it has an uncommitted tail", () -> old.fsyncedIndex() >= end && !closer.isAlive());
@@ -239,7 +238,7 @@ abstract class RaftGroupContract {
     await(
         "the log is purged",
         () -> {
-          LogPosition unused = commit(leader(), Command.valid());
+          var _ = commit(leader(), Command.valid());
           LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // for the checkpoint
           return leader().firstIndex() > shared;
         });
@@ -326,7 +325,7 @@ abstract class RaftGroupContract {
 
   private void stop(String id) {
     KvNode node = Objects.requireNonNull(nodes.remove(id));
-    boolean unused = in(id, () -> close(node));
+    boolean _ = in(id, () -> close(node));
   }
 
   private static boolean close(KvNode node) {

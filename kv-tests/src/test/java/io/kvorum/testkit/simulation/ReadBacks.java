@@ -70,16 +70,14 @@ final class ReadBacks implements Workload {
 
   @Override
   public void act(Session session) {
-    slots.offer(
-        () -> {
-          watched.tend(session);
-          if (cells.size() < MAX_CELLS) {
-            change(
-                session, fill(session, 1).get(0), changes.get(load.random.nextInt(changes.size())));
-          } else {
-            nextWay().check(session, cells.get(load.random.nextInt(cells.size())));
-          }
-        });
+    slots.offer(() -> {
+      watched.tend(session);
+      if (cells.size() < MAX_CELLS) {
+        change(session, fill(session, 1).get(0), changes.get(load.random.nextInt(changes.size())));
+      } else {
+        nextWay().check(session, cells.get(load.random.nextInt(cells.size())));
+      }
+    });
   }
 
   /** Makes each kind of change once, at any callers. Waits for that. */
@@ -128,7 +126,7 @@ final class ReadBacks implements Workload {
       cells.add(cell);
       added.add(cell);
     }
-    Commit unused =
+    Commit _ =
         new AnyCall(session, load.random)
             .write(
                 added.stream()

@@ -112,11 +112,10 @@ final class ReadLeasesTest {
       Consumer<Row> write =
           row ->
               leader
-                  .call(
-                      node -> {
-                        atLeader.put(row);
-                        return true;
-                      })
+                  .call(node -> {
+                    atLeader.put(row);
+                    return true;
+                  })
                   .join();
       write.accept(new Row(-1, "quiet", 0));
       write.accept(new Row(-2, "idle", 0));
@@ -143,15 +142,14 @@ final class ReadLeasesTest {
         asked = nodes.reads(follower, ReadCounts.Way.ASKED);
         assertThat(
                 follower
-                    .call(
-                        node ->
-                            List.of(
-                                quiet.count(),
-                                merged.count(),
-                                all.from("idle").to("j").counts().count(),
-                                (long) all.from("p").skip(1).page(null, 5).items().size(),
-                                (long) merged.page(null, 5).items().size(),
-                                (long) merged.skip(1).page(null, 5).items().size()))
+                    .call(node ->
+                        List.of(
+                            quiet.count(),
+                            merged.count(),
+                            all.from("idle").to("j").counts().count(),
+                            (long) all.from("p").skip(1).page(null, 5).items().size(),
+                            (long) merged.page(null, 5).items().size(),
+                            (long) merged.skip(1).page(null, 5).items().size()))
                     .join())
             .containsExactly(1L, 2L, 1L, 1L, 2L, 1L);
         assertThat(nodes.reads(follower, ReadCounts.Way.ASKED)).isEqualTo(asked);
@@ -211,11 +209,10 @@ final class ReadLeasesTest {
         if (!Objects.equals(readLives.put(machine, machine.lives()), machine.lives())) {
           int life = machine.lives();
           readers.add(
-              machine.call(
-                  node ->
-                      read(
-                          node.kv().withTimeout(Duration.ofMillis(50)),
-                          () -> machine.runs() && machine.lives() == life)));
+              machine.call(node ->
+                  read(
+                      node.kv().withTimeout(Duration.ofMillis(50)),
+                      () -> machine.runs() && machine.lives() == life)));
         }
       }
       sleep(600);
@@ -281,9 +278,8 @@ final class ReadLeasesTest {
 
     Machine leader() {
       return cluster.machines.stream()
-          .filter(
-              machine ->
-                  machine.runs() && Objects.requireNonNull(machine.life()).host.leadsAGroup())
+          .filter(machine ->
+              machine.runs() && Objects.requireNonNull(machine.life()).host.leadsAGroup())
           .findFirst()
           .orElseThrow();
     }
@@ -313,11 +309,10 @@ final class ReadLeasesTest {
 
     CompletableFuture<Boolean> handOver(Machine to) {
       return leader()
-          .call(
-              node -> {
-                node.transferLeadership(to.id, Duration.ofSeconds(10));
-                return true;
-              });
+          .call(node -> {
+            node.transferLeadership(to.id, Duration.ofSeconds(10));
+            return true;
+          });
     }
 
     long reads(Machine at, ReadCounts.Way way) {
@@ -347,7 +342,7 @@ final class ReadLeasesTest {
                   scenario::slowLink));
       Collections.shuffle(episodes, kernel.random());
       for (Consumer<Machine> episode : episodes) {
-        var unused = scenario.nodes.write(scenario.nodes.leader(), 300);
+        var _ = scenario.nodes.write(scenario.nodes.leader(), 300);
         episode.accept(scenario.nodes.followers().get(0));
         scenario.nodes.settle();
         scenario.nodes.sleep(1_500); // a holder that has held up writes gets no lease for a while
@@ -359,7 +354,7 @@ final class ReadLeasesTest {
     private void cutOff(Machine holder) {
       Runnable repair = nodes.isolate(holder);
       holder.shiftClock(-400);
-      var unused = nodes.write(nodes.leader(), 1_200);
+      var _ = nodes.write(nodes.leader(), 1_200);
       holder.shiftClock(400);
       repair.run();
     }
@@ -369,20 +364,20 @@ final class ReadLeasesTest {
           nodes.followers().stream().filter(each -> !each.equals(holder)).findFirst().orElseThrow();
       Runnable repair = nodes.isolate(holder);
       var unusedMove = nodes.handOver(successor).join();
-      var unused = nodes.write(successor, 1_000);
+      var _ = nodes.write(successor, 1_000);
       repair.run();
     }
 
     private void pause(Machine holder) {
       Runnable resume = nodes.pause(holder);
-      var unused = nodes.write(nodes.leader(), nodes.kernel.random().nextInt(1_500));
+      var _ = nodes.write(nodes.leader(), nodes.kernel.random().nextInt(1_500));
       resume.run();
     }
 
     private void restart(Machine holder) {
       holder.crash(nodes.kernel.random().nextBoolean());
       holder.start();
-      var unused = nodes.write(nodes.leader(), 1_200);
+      var _ = nodes.write(nodes.leader(), 1_200);
     }
 
     /* Each new leader grants new leases, whose answers overtake the entries. */
@@ -395,7 +390,7 @@ final class ReadLeasesTest {
                 .findFirst()
                 .orElseThrow();
         var unusedMove = nodes.handOver(successor).join();
-        var unused = nodes.write(successor, 600);
+        var _ = nodes.write(successor, 600);
       }
       repair.run();
     }
@@ -432,7 +427,7 @@ final class ReadLeasesTest {
             MILLISECONDS.toNanos(i * everyMillis),
             () -> timers.later(MILLISECONDS.toNanos(millis), nodes.pause(paused)));
       }
-      var unused = nodes.write(leader, times * everyMillis);
+      var _ = nodes.write(leader, times * everyMillis);
     }
 
     private long delayedMillis() {
@@ -470,7 +465,7 @@ final class ReadLeasesTest {
         nodes.sleep(700);
         assertThat(nodes.reads(machine, ReadCounts.Way.ASKED)).isEqualTo(asked);
         assertThat(nodes.reads(machine, ReadCounts.Way.LOCAL)).isGreaterThan(local + 100);
-        var unused =
+        var _ =
             machine
                 .call(node -> node.kv().get(Latin.bytes("k"), ReadOptions.linearizable()))
                 .join();
@@ -497,7 +492,7 @@ final class ReadLeasesTest {
             .later(
                 MILLISECONDS.toNanos(100),
                 () -> SimProcess.current().later(MILLISECONDS.toNanos(450), nodes.pause(leader)));
-        var unused = nodes.write(leader, 1_800);
+        var _ = nodes.write(leader, 1_800);
       }
       assertThat(problems()).noneMatch(problem -> problem.contains(LOSES));
     }
@@ -520,7 +515,7 @@ final class ReadLeasesTest {
       for (int i = 0; i < 3; i++) {
         nodes.sleep(4_500);
         Runnable resume = nodes.pause(holder);
-        var unused = nodes.write(nodes.leader(), 1_000);
+        var _ = nodes.write(nodes.leader(), 1_000);
         resume.run();
       }
       nodes.sleep(500);
@@ -532,7 +527,7 @@ final class ReadLeasesTest {
       Machine far =
           nodes.followers().stream().filter(each -> !each.equals(holder)).findFirst().orElseThrow();
       Runnable repair = nodes.cluster.network.delay(far.name, MILLISECONDS.toNanos(250));
-      var unused = nodes.write(nodes.leader(), 2_000);
+      var _ = nodes.write(nodes.leader(), 2_000);
       assertThat(
               nodes.write(nodes.leader(), 3_000).stream()
                   .filter(millis -> millis >= 50)
@@ -549,12 +544,11 @@ final class ReadLeasesTest {
       CompletableFuture<Long> removed =
           nodes
               .leader()
-              .call(
-                  node -> {
-                    long began = nodes.kernel.nanos();
-                    node.removeMember(leaving.id, Duration.ofSeconds(10));
-                    return NANOSECONDS.toMillis(nodes.kernel.nanos() - began);
-                  });
+              .call(node -> {
+                long began = nodes.kernel.nanos();
+                node.removeMember(leaving.id, Duration.ofSeconds(10));
+                return NANOSECONDS.toMillis(nodes.kernel.nanos() - began);
+              });
       assertThat(nodes.write(nodes.leader(), 1_500)).allMatch(millis -> millis < QUICK_MILLIS);
       assertThat(removed.join()).isLessThan(LEASE_MILLIS / 2);
     }

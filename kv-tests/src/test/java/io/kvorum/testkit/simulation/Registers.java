@@ -3,7 +3,6 @@ package io.kvorum.testkit.simulation;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
 import io.kvorum.testkit.chaos.ChaosClients;
 import io.kvorum.testkit.history.BasicKv;
 import io.kvorum.testkit.history.HistoryChecker;
@@ -85,7 +84,7 @@ final class Registers implements Workload, Watch.Events {
         session,
         () -> last = kv.put(Latin.bytes(prefix + "last"), value).timestamp(),
         () -> watch.seen() >= last);
-    List<KeyValue> unused = kv.scan(range, 100);
+    var _ = kv.scan(range, 100);
     if (load.isDataKept()) {
       Verdict verdict = HistoryChecker.check(recorder.history());
       load.check(!(verdict instanceof Verdict.Violation), verdict::toString);

@@ -109,7 +109,7 @@ final class Scenario {
                   return true;
                 });
     stayQuiet(() -> kernel.nanos() < quietUntil || !tour.isDone());
-    var unused = tour.join();
+    var _ = tour.join();
     load.quiet(false);
     if (random.nextInt(4) == 0) {
       faults.fillAllDisks();

@@ -20,7 +20,8 @@ public final class Simulate {
         --workload NAME   run this workload alone and densely in each seed
         --scenario CLASS  run another scenario
         --jdk FOLDER      run on another JDK
-        -D..., -X...      an option of the JVM""";
+        -D..., -X...      an option of the JVM\
+      """;
 
   private Simulate() {}
 

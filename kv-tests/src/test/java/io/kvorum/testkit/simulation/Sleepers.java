@@ -84,10 +84,9 @@ final class Sleepers implements Workload {
     void cancel() {
       session
           .process()
-          .execute(
-              () -> {
-                var unused = subscription.thenAccept(Flow.Subscription::cancel);
-              });
+          .execute(() -> {
+            var _ = subscription.thenAccept(Flow.Subscription::cancel);
+          });
     }
 
     @Override

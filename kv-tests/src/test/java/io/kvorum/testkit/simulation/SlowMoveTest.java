@@ -154,23 +154,21 @@ final class SlowMoveTest {
             kernel.sleep(2 * SECOND);
           });
       CompletableFuture<Boolean> moved =
-          machine.call(
-              mover -> {
-                mover.groups().move(KeyRange.from(bytes("z")), KvGroups.FIRST, PATIENCE);
-                return true;
-              });
-      var unused = taken.join();
+          machine.call(mover -> {
+            mover.groups().move(KeyRange.from(bytes("z")), KvGroups.FIRST, PATIENCE);
+            return true;
+          });
+      var _ = taken.join();
 
       AtomicInteger runs = new AtomicInteger();
       boolean areEqual =
-          kv.transact(
-              tx -> {
-                byte[] inFirst = tx.get(bytes("a"));
-                writeBoth(kv, bytes("run " + runs.incrementAndGet()));
-                byte[] inFurther = tx.get(bytes("b"));
-                byte[] unusedMoving = tx.get(bytes("z"));
-                return Arrays.equals(inFirst, inFurther);
-              });
+          kv.transact(tx -> {
+            byte[] inFirst = tx.get(bytes("a"));
+            writeBoth(kv, bytes("run " + runs.incrementAndGet()));
+            byte[] inFurther = tx.get(bytes("b"));
+            byte[] unusedMoving = tx.get(bytes("z"));
+            return Arrays.equals(inFirst, inFurther);
+          });
 
       assertThat(areEqual).as("two keys that are always written together").isTrue();
       assertThat(runs.get()).as("the runs, which back off").isBetween(2, 100);
@@ -181,7 +179,7 @@ final class SlowMoveTest {
     private static void writeBoth(ReplicatedKv kv, byte[] value) {
       List<Mutation> both =
           List.of(Mutation.put(bytes("a"), value), Mutation.put(bytes("b"), value));
-      var unused = SimProcess.current().spawn("writer", () -> kv.write(both)).join();
+      var _ = SimProcess.current().spawn("writer", () -> kv.write(both)).join();
     }
   }
 }

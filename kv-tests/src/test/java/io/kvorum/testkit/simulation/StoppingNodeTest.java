@@ -90,7 +90,7 @@ final class StoppingNodeTest {
           });
 
       Runnable mend = closing.disk.fail(); // so that the node asks others about the group
-      var unused = closing.call(node -> node.kv().put(KEY, KEY)).exceptionally(e -> null);
+      var _ = closing.call(node -> node.kv().put(KEY, KEY)).exceptionally(e -> null);
       kernel.sleep(SECOND / 10);
       mend.run();
       var unusedEnd = closing.stop().join();

@@ -73,16 +73,15 @@ final class Sweeps implements Workload {
   public void act(Session session) {
     boolean isDue = actions < ACTIONS_A_SECOND * load.kernel.nanos() / Load.SECOND;
     if (isDue && load.isDataKept()) { // a recovery may lose the schema
-      slots.offer(
-          () -> {
-            actions++;
-            Table<Integer, Item> table = open(session);
-            switch (load.random.nextInt(5)) {
-              case 0, 1 -> backfill(session, table);
-              case 2 -> purge(session, table);
-              default -> disturb(session, table, load.random.nextBoolean() ? KEEPER : owners);
-            }
-          });
+      slots.offer(() -> {
+        actions++;
+        Table<Integer, Item> table = open(session);
+        switch (load.random.nextInt(5)) {
+          case 0, 1 -> backfill(session, table);
+          case 2 -> purge(session, table);
+          default -> disturb(session, table, load.random.nextBoolean() ? KEEPER : owners);
+        }
+      });
     }
   }
 
@@ -97,7 +96,7 @@ final class Sweeps implements Workload {
 
   private void backfill(Session session, Table<Integer, Item> table) {
     int mark = completed;
-    long unused =
+    long _ =
         guarded(
             session,
             "backfill",
@@ -124,13 +123,12 @@ final class Sweeps implements Workload {
         () ->
             session
                 .kv()
-                .transact(
-                    tx -> {
-                      for (int id = owner * IDS; id < (owner + 1) * IDS; id++) {
-                        put(table.in(tx), id, owner, id % 2 == 1);
-                      }
-                      return true;
-                    }));
+                .transact(tx -> {
+                  for (int id = owner * IDS; id < (owner + 1) * IDS; id++) {
+                    put(table.in(tx), id, owner, id % 2 == 1);
+                  }
+                  return true;
+                }));
     var moves = session.process().spawn("load", () -> disturb(session, table, owner));
     long removed =
         guarded(session, "removeAll", () -> table.entriesBy("rank").under(owner).removeAll());
@@ -174,7 +172,7 @@ final class Sweeps implements Workload {
   }
 
   private void write(Session session, Runnable write) {
-    boolean unused =
+    boolean _ =
         guarded(
             session,
             "write a row",

@@ -119,7 +119,7 @@ final class Tables implements Workload {
             new Reading(
                 scan,
                 scan.stream().sorted(Comparator.comparing(Rated::name)).toList(),
-                scan.stream().sorted(Comparator.comparing(Rated::stars)).toList(),
+                scan.stream().sorted(Comparator.comparingInt(Rated::stars)).toList(),
                 scan.size())),
         () -> "an index differs from a scan: " + reading);
     checkStars(given, scan);

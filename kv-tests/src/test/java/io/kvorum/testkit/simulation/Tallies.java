@@ -145,7 +145,7 @@ final class Tallies implements Workload {
 
   private void raiseBoth(Session session) {
     List<Update> both = NAMES.stream().map(name -> Update.add(key(name), 1)).toList();
-    UpdateResult unused =
+    UpdateResult _ =
         raise(
             NAMES,
             () ->
@@ -173,7 +173,7 @@ final class Tallies implements Workload {
   }
 
   private void raise(String name, Supplier<@Nullable Long> call) {
-    long unused = raise(List.of(name), () -> Objects.requireNonNull(call.get()), List::of);
+    long _ = raise(List.of(name), () -> Objects.requireNonNull(call.get()), List::of);
   }
 
   private <T> T raise(List<String> names, Supplier<T> call, Function<T, List<Long>> numbers) {

@@ -67,7 +67,7 @@ final class Watch {
       current = subscriber;
       long afterTs = seen;
       Duration progress = Duration.ofMillis(load.oneOf(0, 0, 300, 2_000));
-      boolean unused =
+      boolean _ =
           session.guarded(
               "watch",
               () -> {

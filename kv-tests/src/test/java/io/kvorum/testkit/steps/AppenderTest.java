@@ -47,24 +47,23 @@ final class AppenderTest {
   private volatile Predicate<Message> isHeld = message -> false;
 
   private final Network network =
-      new Network(
-          message -> {
-            if (message.body() instanceof AppendEntriesRequestProto append) {
-              sent.add(append);
-            } else if (message.body() instanceof AppendEntriesReplyProto reply
-                && reply.getMatchIndex() >= 0) {
-              answering.add(Thread.currentThread().getName());
-            }
-            boolean holds = isHeld.test(message);
-            return () -> !holds;
-          });
+      new Network(message -> {
+        if (message.body() instanceof AppendEntriesRequestProto append) {
+          sent.add(append);
+        } else if (message.body() instanceof AppendEntriesReplyProto reply
+            && reply.getMatchIndex() >= 0) {
+          answering.add(Thread.currentThread().getName());
+        }
+        boolean holds = isHeld.test(message);
+        return () -> !holds;
+      });
 
   @Test
   void aFrozenFollowerHoldsUpNoWriteAndCatchesUp() {
     try (KvNode n1 = start("n1");
         KvNode n2 = start("n2");
         KvNode n3 = start("n3")) {
-      var unused = n1.kv().put(KEY, KEY);
+      var _ = n1.kv().put(KEY, KEY);
       KvNode leader = Map.of("n1", n1, "n2", n2, "n3", n3).get(n1.awaitLeader(PATIENCE));
       KvNode frozen = n3.equals(leader) ? n2 : n3;
       isHeld =
@@ -92,7 +91,7 @@ final class AppenderTest {
         KvNode n2 = start("n2");
         KvNode n3 = start("n3")) {
       for (KvNode node : List.of(n1, n2, n3)) {
-        var unused = node.kv().put(KEY, KEY);
+        var _ = node.kv().put(KEY, KEY);
       }
 
       assertThat(Thread.getAllStackTraces().keySet())
@@ -100,11 +99,10 @@ final class AppenderTest {
       assertThat(answering).anyMatch(name -> name.endsWith("SegmentedRaftLogWorker"));
       assertThat(sent)
           .isNotEmpty()
-          .allMatch(
-              append ->
-                  append.getLeaderCommit()
-                      <= (append.hasPreviousLog() ? append.getPreviousLog().getIndex() : -1)
-                          + append.getEntriesCount());
+          .allMatch(append ->
+              append.getLeaderCommit()
+                  <= (append.hasPreviousLog() ? append.getPreviousLog().getIndex() : -1)
+                      + append.getEntriesCount());
     }
   }
 
@@ -124,20 +122,14 @@ final class AppenderTest {
 
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(sent)
-                      .filteredOn(
-                          append ->
-                              append.getLeaderTerm() > term
-                                  && append.getEntriesCount() == 0
-                                  && append
-                                      .getServerRequest()
-                                      .getReplyId()
-                                      .toStringUtf8()
-                                      .equals("n3"))
-                      .isNotEmpty()
-                      .allMatch(heartbeat -> heartbeat.getLeaderCommit() < 0));
+          .untilAsserted(() ->
+              assertThat(sent)
+                  .filteredOn(append ->
+                      append.getLeaderTerm() > term
+                          && append.getEntriesCount() == 0
+                          && append.getServerRequest().getReplyId().toStringUtf8().equals("n3"))
+                  .isNotEmpty()
+                  .allMatch(heartbeat -> heartbeat.getLeaderCommit() < 0));
       isHeld = message -> false;
     }
   }

@@ -151,10 +151,9 @@ final class EveryStepTest {
   private static List<Case> cases(Procedure procedure, boolean hasDeadVoter, String step) {
     return procedure.victims().stream()
         .filter(victim -> !(hasDeadVoter && victim.equals(procedure.deadVoter)))
-        .flatMap(
-            victim ->
-                EnumSet.complementOf(EnumSet.of(Fault.NONE)).stream()
-                    .map(fault -> new Case(procedure, hasDeadVoter, step, fault, victim)))
+        .flatMap(victim ->
+            EnumSet.complementOf(EnumSet.of(Fault.NONE)).stream()
+                .map(fault -> new Case(procedure, hasDeadVoter, step, fault, victim)))
         .toList();
   }
 }

@@ -32,17 +32,16 @@ final class LostAnswerTest {
   private final AtomicBoolean losesAnswers = new AtomicBoolean(true);
   private final CompletableFuture<Message> lost = new CompletableFuture<>();
   private final Network network =
-      new Network(
-          message -> {
-            boolean isLost =
-                losesAnswers.get()
-                    && message.body() instanceof AppendEntriesReplyProto reply
-                    && reply.getMatchIndex() >= 0;
-            if (isLost) {
-              lost.complete(message);
-            }
-            return () -> !isLost;
-          });
+      new Network(message -> {
+        boolean isLost =
+            losesAnswers.get()
+                && message.body() instanceof AppendEntriesReplyProto reply
+                && reply.getMatchIndex() >= 0;
+        if (isLost) {
+          lost.complete(message);
+        }
+        return () -> !isLost;
+      });
 
   /** No write can come behind the first entry of a term: the leader is not ready before. */
   @Test
@@ -54,7 +53,7 @@ final class LostAnswerTest {
       network.reset(answer.connection()::equals);
 
       await().atMost(PATIENCE).until(() -> n1.ready().isYes() && n2.ready().isYes());
-      var unused = n1.kv().put(KEY, KEY);
+      var _ = n1.kv().put(KEY, KEY);
       assertThat(n2.kv().get(KEY)).isEqualTo(KEY);
     }
   }

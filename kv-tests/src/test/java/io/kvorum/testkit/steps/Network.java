@@ -59,12 +59,11 @@ final class Network {
       Metadata.Key.of("caller", Metadata.ASCII_STRING_MARSHALLER);
   private static final String OWN_SERVICE = "io.kvorum.Peer";
   private static final Executor LATE_DELIVERY =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "late-delivery");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "late-delivery");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   private final Rules rules;
   private final Set<Call<?, ?>> calls = ConcurrentHashMap.newKeySet();

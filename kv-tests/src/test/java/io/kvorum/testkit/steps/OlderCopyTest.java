@@ -51,7 +51,7 @@ final class OlderCopyTest {
   /* After it n1 and the lost directory of n2 hold a write that n3 and the copy lack. */
   @BeforeEach
   void loseWhatOnlyTwoHave() throws IOException {
-    var unused = timer.scheduleWithFixedDelay(network::look, 0, 10, TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleWithFixedDelay(network::look, 0, 10, TimeUnit.MILLISECONDS);
     List.of("n1", "n2", "n3").forEach(this::start);
     await().atMost(PATIENCE).until(() -> nodes.values().stream().allMatch(OlderCopyTest::isReady));
     stop("n2");

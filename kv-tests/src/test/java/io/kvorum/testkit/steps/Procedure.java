@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.steps;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.GroupMember.Role;
 import io.kvorum.api.KvException;
 import io.kvorum.raft.ClusterStatus;
@@ -77,7 +76,7 @@ enum Procedure {
 
     @Override
     boolean isDone(Trial trial, KvNode leader) {
-      Commit unused = leader.kv().put(new byte[] {'w'}, new byte[1]);
+      var _ = leader.kv().put(new byte[] {'w'}, new byte[1]);
       return true;
     }
   },
@@ -182,7 +181,7 @@ enum Procedure {
 
     @Override
     void prepare(Trial trial) {
-      long unused = leaveBehind(trial, 25);
+      var _ = leaveBehind(trial, 25);
     }
 
     @Override

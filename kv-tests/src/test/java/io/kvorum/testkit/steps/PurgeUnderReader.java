@@ -69,7 +69,7 @@ final class PurgeUnderReader {
           LockSupport.parkNanos(TURN_NANOS);
         }
         if (waits.getAsBoolean() && isDue.getAsBoolean() && appenderWaitsToRead()) {
-          var unused = log.purge(index);
+          var _ = log.purge(index);
           hasPurged = true;
         }
       } finally {
@@ -81,14 +81,13 @@ final class PurgeUnderReader {
   private boolean appenderWaitsToRead() {
     ThreadGroup all = Thread.currentThread().getThreadGroup();
     Thread[] threads = new Thread[2 * all.activeCount()];
-    int unused = all.enumerate(threads);
+    var _ = all.enumerate(threads);
     return Arrays.stream(threads)
         .filter(Objects::nonNull)
         .filter(thread -> thread.getName().startsWith(appenderName) && lock.hasQueuedThread(thread))
         .flatMap(thread -> Arrays.stream(thread.getStackTrace()))
-        .anyMatch(
-            frame ->
-                frame.getClassName().endsWith(".SegmentedRaftLog")
-                    && frame.getMethodName().equals("get"));
+        .anyMatch(frame ->
+            frame.getClassName().endsWith(".SegmentedRaftLog")
+                && frame.getMethodName().equals("get"));
   }
 }

@@ -190,7 +190,7 @@ final class Saboteur implements Network.Rules {
       public void synced(String path) {
         Steps now = steps;
         if (now != null && isUp(replica)) {
-          boolean unused = strikeAt(now.synced(replica, path.replaceFirst("data/", "")), null);
+          var _ = strikeAt(now.synced(replica, path.replaceFirst("data/", "")), null);
         }
       }
     };

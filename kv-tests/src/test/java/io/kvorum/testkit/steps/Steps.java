@@ -63,25 +63,25 @@ final class Steps {
 
   /** What a request is about; null if it is no step. */
   synchronized @Nullable String subject(@Nullable Object request) {
-    if (request instanceof AppendEntriesRequestProto append) {
-      String newest = null;
-      for (LogEntryProto entry : append.getEntriesList()) {
-        newest = hasSteps(entry) ? name(entry) : newest;
+    return switch (request) {
+      case AppendEntriesRequestProto append -> {
+        String newest = null;
+        for (LogEntryProto entry : append.getEntriesList()) {
+          newest = hasSteps(entry) ? name(entry) : newest;
+        }
+        yield newest;
       }
-      return newest;
-    } else if (request instanceof RequestVoteRequestProto vote) {
-      return vote.getPreVote() ? "the pre-vote" : "the vote";
-    } else if (request instanceof StartLeaderElectionRequestProto) {
-      return "the order to stand";
-    } else if (request instanceof InstallSnapshotRequestProto part) {
-      if (part.getSnapshotChunk().getDone()) {
-        return "the last part";
+      case RequestVoteRequestProto vote -> vote.getPreVote() ? "the pre-vote" : "the vote";
+      case StartLeaderElectionRequestProto _ -> "the order to stand";
+      case InstallSnapshotRequestProto part -> {
+        if (part.getSnapshotChunk().getDone()) {
+          yield "the last part";
+        }
+        yield part.getSnapshotChunk().getRequestIndex() == 0 ? "the first part" : "a further part";
       }
-      return part.getSnapshotChunk().getRequestIndex() == 0 ? "the first part" : "a further part";
-    } else if (request instanceof PeerRequest.HandshakeRequest) {
-      return "the greeting";
-    }
-    return request instanceof PeerRequest.AddMember ? "the request to join" : null;
+      case PeerRequest.HandshakeRequest _ -> "the greeting";
+      default -> request instanceof PeerRequest.AddMember ? "the request to join" : null;
+    };
   }
 
   /** A replica has written to a file. */

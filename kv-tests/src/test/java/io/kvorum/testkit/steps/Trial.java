@@ -151,12 +151,11 @@ final class Trial implements AutoCloseable {
     }
     Set<String> unharmed = new HashSet<>(nodes.keySet());
     if (saboteur.harmed().stream()
-        .allMatch(
-            harmed ->
-                procedure.isMajority(
-                    unharmed.stream()
-                        .filter(id -> !harmed.contains(id))
-                        .collect(Collectors.toSet())))) {
+        .allMatch(harmed ->
+            procedure.isMajority(
+                unharmed.stream()
+                    .filter(id -> !harmed.contains(id))
+                    .collect(Collectors.toSet())))) {
       awaitWrite("a write of the running majority");
     }
     if (!crashes) {
@@ -254,7 +253,7 @@ final class Trial implements AutoCloseable {
           saboteur.partition(Set.of(minority));
           end.set(leader.lastIndex() + entries);
           for (int i = 0; i < entries; i++) {
-            var unused = leader.propose(new EmptyCommand());
+            var _ = leader.propose(new EmptyCommand());
           }
           until("the tail", () -> isHeld.getAsBoolean() || !leader.isElected());
           return isHeld.getAsBoolean();
@@ -372,16 +371,15 @@ final class Trial implements AutoCloseable {
 
   /** An operator's call. It is repeated until it succeeds, or the fault strikes. */
   void aside(Runnable call) {
-    var unused =
+    var _ =
         CompletableFuture.runAsync(call, ASIDE)
-            .exceptionally(
-                error -> {
-                  LockSupport.parkNanos(ELECTION_MIN.toNanos());
-                  if (!hasStruck() && !hasEnded) {
-                    aside(call);
-                  }
-                  return null;
-                });
+            .exceptionally(error -> {
+              LockSupport.parkNanos(ELECTION_MIN.toNanos());
+              if (!hasStruck() && !hasEnded) {
+                aside(call);
+              }
+              return null;
+            });
   }
 
   void write(int count) {
@@ -424,13 +422,12 @@ final class Trial implements AutoCloseable {
     boolean holds =
         answer.isDone()
             && answer
-                .exceptionally(
-                    error -> {
-                      if (!(error.getCause() instanceof KvException) && struck == hasStruck()) {
-                        broken.add("a call has failed: " + error.getCause());
-                      }
-                      return false;
-                    })
+                .exceptionally(error -> {
+                  if (!(error.getCause() instanceof KvException) && struck == hasStruck()) {
+                    broken.add("a call has failed: " + error.getCause());
+                  }
+                  return false;
+                })
                 .join();
     for (int i = 0; i < TICKS_TO_READ && !holds && struck == hasStruck(); i++) {
       tick();
@@ -506,33 +503,30 @@ final class Trial implements AutoCloseable {
 
   private void writeAt(KvNode node) {
     int key = keys.incrementAndGet();
-    var unused =
+    var _ =
         call(() -> node.kv().putAsync(bytes("k" + key), new byte[1]))
-            .whenComplete(
-                (commit, error) -> {
-                  if (error == null && isHeard(node)) {
-                    acknowledged.add(key);
-                    readByLease();
-                  }
-                  isWriting.set(false);
-                });
+            .whenComplete((commit, error) -> {
+              if (error == null && isHeard(node)) {
+                acknowledged.add(key);
+                readByLease();
+              }
+              isWriting.set(false);
+            });
   }
 
   private void readByLease() {
     int key = acknowledged.get(acknowledged.size() - 1);
     running()
         .filter(KvNode::isLeader)
-        .forEach(
-            node -> {
-              var unused =
-                  call(() -> node.kv().getAsync(bytes("k" + key), ReadOptions.lease()))
-                      .thenAccept(
-                          value -> {
-                            if (value == null && isHeard(node)) {
-                              broken.add("a lease read at " + node.id() + " misses write " + key);
-                            }
-                          });
-            });
+        .forEach(node -> {
+          var _ =
+              call(() -> node.kv().getAsync(bytes("k" + key), ReadOptions.lease()))
+                  .thenAccept(value -> {
+                    if (value == null && isHeard(node)) {
+                      broken.add("a lease read at " + node.id() + " misses write " + key);
+                    }
+                  });
+        });
   }
 
   private static <T extends @Nullable Object> CompletableFuture<T> call(
@@ -597,7 +591,7 @@ final class Trial implements AutoCloseable {
     hasEnded = true;
     saboteur.end();
     for (String id : List.copyOf(nodes.keySet())) {
-      var unused = close(id);
+      var _ = close(id);
     }
     closing.forEach(CompletableFuture::join);
     disks.values().forEach(LiveRecord.Folder::close);

@@ -38,7 +38,7 @@ final class TrialsChild {
     // The first nodes of a JVM are too slow for several at once.
     try (Trial warmUp =
         new Trial(Case.withoutFault(Procedure.JOIN, false), record, folder.resolve("t"))) {
-      List<String> unused = warmUp.run();
+      var _ = warmUp.run();
     }
     for (String line : Files.readAllLines(folder.resolve("cases"))) {
       threads.execute(() -> run(Case.parse(line), record, folder));

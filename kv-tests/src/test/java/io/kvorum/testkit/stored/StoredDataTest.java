@@ -23,7 +23,6 @@ import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
@@ -210,13 +209,12 @@ class StoredDataTest {
       throws Exception {
     try (StoredRelease stored = new StoredRelease(version, folder, name, backups)) {
       KvNode node = stored.start(name);
-      try (ClusterBackup unused = node.keepClusterBackups(folder.resolve(backups), CENTURY)) {
+      try (var _ = node.keepClusterBackups(folder.resolve(backups), CENTURY)) {
         long today = node.kv().put(MOMENT, MOMENT).timestamp();
         await()
-            .until(
-                () ->
-                    BackupFolder.verify(folder.resolve(backups)).spans().stream()
-                        .anyMatch(span -> span.last() >= today));
+            .until(() ->
+                BackupFolder.verify(folder.resolve(backups)).spans().stream()
+                    .anyMatch(span -> span.last() >= today));
       }
       stored.close();
       assertThat(BackupFolder.verify(folder.resolve(backups)).problems()).isEmpty();
@@ -246,12 +244,11 @@ class StoredDataTest {
 
       Set<String> done = ConcurrentHashMap.newKeySet();
       WorkQueue<Task> mail = WorkQueue.builder("mail", Task.class).added("weight", 1).open(kv);
-      try (Workers unused = mail.work(2, job -> done.add(job.payload().what()))) {
+      try (Workers _ = mail.work(2, job -> done.add(job.payload().what()))) {
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(done)
-                        .contains("plain", "chosen", "failed", "postponed", "running 1", "hourly"));
+            .untilAsserted(() ->
+                assertThat(done)
+                    .contains("plain", "chosen", "failed", "postponed", "running 1", "hourly"));
       }
       assertThat(done).doesNotContain("dead", "cancelled", "in a century");
     }

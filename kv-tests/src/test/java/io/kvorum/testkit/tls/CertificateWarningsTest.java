@@ -65,11 +65,10 @@ class CertificateWarningsTest {
     look(options, 4);
     assertThat(lines.list)
         .singleElement()
-        .satisfies(
-            line ->
-                assertThat(line.getFormattedMessage())
-                    .startsWith("could not load the new TLS files: the key file " + files.key())
-                    .contains("still using the previous certificate"));
+        .satisfies(line ->
+            assertThat(line.getFormattedMessage())
+                .startsWith("could not load the new TLS files: the key file " + files.key())
+                .contains("still using the previous certificate"));
 
     TlsFiles.write(files.key(), host.getPrivateKeyPEM());
     look(options, 4);

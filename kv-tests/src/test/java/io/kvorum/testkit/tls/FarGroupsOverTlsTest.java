@@ -47,7 +47,7 @@ final class FarGroupsOverTlsTest {
     try (KvNode n1 = start(authority, members, 0);
         KvNode n2 = start(authority, members, 1)) {
       for (KvNode node : List.of(n1, n2)) {
-        String unused = node.awaitLeader(PATIENCE);
+        var _ = node.awaitLeader(PATIENCE);
       }
       String unused1 = n1.groups().add("a", members.get(0)).awaitLeader(PATIENCE);
       String unused2 = n2.groups().add("b", members.get(1)).awaitLeader(PATIENCE);

@@ -175,14 +175,13 @@ class FirstTryGrowsTest {
     for (KvNode node : others) {
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () -> {
-                assertThat(node.members().values())
-                    .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
-                    .extracting(GroupMember::address)
-                    .containsExactlyInAnyOrderElementsOf(addresses);
-                assertThat(node.ready().isYes()).isTrue();
-              });
+          .untilAsserted(() -> {
+            assertThat(node.members().values())
+                .filteredOn(member -> member.role() == GroupMember.Role.VOTER)
+                .extracting(GroupMember::address)
+                .containsExactlyInAnyOrderElementsOf(addresses);
+            assertThat(node.ready().isYes()).isTrue();
+          });
       assertThat(node.kv().counter("visits").get()).isEqualTo(1);
     }
   }

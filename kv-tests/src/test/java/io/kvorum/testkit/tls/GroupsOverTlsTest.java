@@ -33,10 +33,10 @@ final class GroupsOverTlsTest {
     try (LocalCluster cluster =
         LocalCluster.start(folder, 3, builder -> StableLeader.patient(builder.tls(options)))) {
       for (KvNode node : cluster.running()) {
-        KvGroup unused = node.groups().add("orders", cluster.group());
+        var _ = node.groups().add("orders", cluster.group());
       }
       KvGroup group = cluster.node("n1").groups().get("orders");
-      String unused = group.awaitLeader(Duration.ofSeconds(30));
+      var _ = group.awaitLeader(Duration.ofSeconds(30));
       group.kv().put(KEY, KEY);
       for (KvNode node : cluster.running()) {
         assertThat(node.groups().get("orders").kv().get(KEY)).isEqualTo(KEY);

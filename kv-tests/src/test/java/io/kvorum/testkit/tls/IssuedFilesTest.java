@@ -109,10 +109,9 @@ class IssuedFilesTest {
   })
   void otherFilesOfTheToolsAreRefusedWithTheCause(
       String certificate, String key, String authorities, String why) {
-    assertThatThrownBy(
-            () ->
-                TlsOptions.pem(
-                    folder.resolve(certificate), folder.resolve(key), folder.resolve(authorities)))
+    assertThatThrownBy(() ->
+            TlsOptions.pem(
+                folder.resolve(certificate), folder.resolve(key), folder.resolve(authorities)))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining(why);
   }
@@ -147,7 +146,7 @@ class IssuedFilesTest {
       String damaged = damage(Files.readString(files[which], ISO_8859_1), random);
       files[which] = Files.writeString(folder.resolve("damaged"), damaged, ISO_8859_1);
       try {
-        TlsOptions unused = TlsOptions.pem(files[0], files[1], files[2]);
+        var _ = TlsOptions.pem(files[0], files[1], files[2]);
       } catch (InvalidArgumentException e) {
         refused++;
       } catch (RuntimeException e) {
@@ -163,10 +162,9 @@ class IssuedFilesTest {
       return new String(damage(pem.getBytes(ISO_8859_1), random), ISO_8859_1);
     }
     return BODY.matcher(pem)
-        .replaceFirst(
-            body ->
-                Base64.getEncoder()
-                    .encodeToString(damage(Base64.getMimeDecoder().decode(body.group()), random)));
+        .replaceFirst(body ->
+            Base64.getEncoder()
+                .encodeToString(damage(Base64.getMimeDecoder().decode(body.group()), random)));
   }
 
   private static byte[] damage(byte[] bytes, Random random) {

@@ -46,25 +46,23 @@ class LostReplicasOverTlsTest {
       await()
           .atMost(Duration.ofSeconds(60))
           .ignoreExceptions() // files go while they are listed
-          .until(
-              () -> {
-                cluster.awaitKv().put(bytes("big"), new byte[MEBIBYTE]);
-                for (KvNode node : cluster.running()) {
-                  if (firstLogIndex(cluster.directory(node.id())) <= reached + 1) {
-                    return false;
-                  }
-                }
-                return true;
-              });
+          .until(() -> {
+            cluster.awaitKv().put(bytes("big"), new byte[MEBIBYTE]);
+            for (KvNode node : cluster.running()) {
+              if (firstLogIndex(cluster.directory(node.id())) <= reached + 1) {
+                return false;
+              }
+            }
+            return true;
+          });
 
       KvNode back = cluster.start(first.id());
       assertThat(back.kv().get(bytes("big"))).hasSize(MEBIBYTE);
       cluster.awaitConverged();
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(back.store().lastCommitTs())
-                      .isEqualTo(cluster.awaitLeader().store().lastCommitTs()));
+          .untilAsserted(() ->
+              assertThat(back.store().lastCommitTs())
+                  .isEqualTo(cluster.awaitLeader().store().lastCommitTs()));
     }
   }
 

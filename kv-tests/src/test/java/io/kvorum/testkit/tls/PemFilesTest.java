@@ -53,9 +53,8 @@ class PemFilesTest {
     habits.put("indented, as in YAML", text -> text.replaceAll("(?m)^", "    "));
 
     habits.put("no line ends", text -> text.replace("\n", " "));
-    habits.forEach(
-        (habit, change) ->
-            assertThat(read(change, StandardCharsets.UTF_8)).as(habit).isEqualTo(99));
+    habits.forEach((habit, change) ->
+        assertThat(read(change, StandardCharsets.UTF_8)).as(habit).isEqualTo(99));
     for (Charset charset :
         new Charset[] {
           StandardCharsets.UTF_16, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE

@@ -72,10 +72,9 @@ class RenewalTest {
       }
       KvNode node = cluster.running().get(0);
       assertThat(node.statistics().certificateEnd())
-          .hasValueSatisfying(
-              expiry ->
-                  assertThat(Duration.between(Instant.now(), expiry).toDays())
-                      .isEqualTo(100 + RENEWALS));
+          .hasValueSatisfying(expiry ->
+              assertThat(Duration.between(Instant.now(), expiry).toDays())
+                  .isEqualTo(100 + RENEWALS));
       // All connections made anew.
       cluster.restart(cluster.awaitFollower().id()).kv().put(bytes("after"), bytes("all"));
     }
@@ -101,7 +100,7 @@ class RenewalTest {
     TlsFiles files = authority.files(folder.resolve("tls"), authority.certify("127.0.0.1"));
     TlsOptions options = files.options();
     Tls tls = options.transport().tls();
-    try (LocalCluster unused = LocalCluster.start(folder, 1, builder -> builder.tls(options))) {
+    try (LocalCluster _ = LocalCluster.start(folder, 1, builder -> builder.tls(options))) {
       files.write(authority.certify("kv-2"), authority.pem());
       assertThat(tls.flaw("127.0.0.1")).isEmpty();
     }

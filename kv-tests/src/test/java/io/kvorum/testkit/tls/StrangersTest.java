@@ -113,11 +113,10 @@ class StrangersTest {
             .build();
     ManagedChannel third = channel("n1", Dialling.with(OPTIONS.get("n3").transport().tls(), false));
     try {
-      assertThatThrownBy(
-              () ->
-                  RaftServerProtocolServiceGrpc.newBlockingStub(third)
-                      .withDeadlineAfter(Duration.ofSeconds(20))
-                      .requestVote(vote))
+      assertThatThrownBy(() ->
+              RaftServerProtocolServiceGrpc.newBlockingStub(third)
+                  .withDeadlineAfter(Duration.ofSeconds(20))
+                  .requestVote(vote))
           .satisfies(e -> assertThat(codeOf(e)).isEqualTo(Status.Code.PERMISSION_DENIED));
     } finally {
       third.shutdownNow();
@@ -177,11 +176,10 @@ class StrangersTest {
 
   private static void refusesAdministrators(ManagedChannel channel) {
     try {
-      assertThatThrownBy(
-              () ->
-                  AdminProtocolServiceGrpc.newBlockingStub(channel)
-                      .withDeadlineAfter(Duration.ofSeconds(20))
-                      .groupList(GroupListRequestProto.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              AdminProtocolServiceGrpc.newBlockingStub(channel)
+                  .withDeadlineAfter(Duration.ofSeconds(20))
+                  .groupList(GroupListRequestProto.getDefaultInstance()))
           .satisfies(e -> assertThat(codeOf(e)).isEqualTo(Status.Code.PERMISSION_DENIED));
     } finally {
       channel.shutdownNow();
@@ -203,13 +201,12 @@ class StrangersTest {
 
   @Test
   void aCertificateForAnotherHostIsToldAtTheStart() {
-    assertThatThrownBy(
-            () ->
-                KvNode.builder()
-                    .dataDir(folder.resolve("wrong"))
-                    .peer("n1", "127.0.0.1:1")
-                    .tls(OPTIONS.get("n2"))
-                    .start())
+    assertThatThrownBy(() ->
+            KvNode.builder()
+                .dataDir(folder.resolve("wrong"))
+                .peer("n1", "127.0.0.1:1")
+                .tls(OPTIONS.get("n2"))
+                .start())
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessage(
             "the other replicas would refuse replica n1: certificate \"CN=127.0.0.2\" is not for"

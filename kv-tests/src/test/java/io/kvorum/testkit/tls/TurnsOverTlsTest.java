@@ -42,10 +42,9 @@ final class TurnsOverTlsTest {
 
       List<CompletableFuture<Integer>> races =
           stores.stream()
-              .map(
-                  kv ->
-                      CompletableFuture.supplyAsync(
-                          () -> HotCounter.race(kv, "hot"), task -> new Thread(task).start()))
+              .map(kv ->
+                  CompletableFuture.supplyAsync(
+                      () -> HotCounter.race(kv, "hot"), task -> new Thread(task).start()))
               .toList();
       int runs = races.stream().mapToInt(CompletableFuture::join).sum();
 

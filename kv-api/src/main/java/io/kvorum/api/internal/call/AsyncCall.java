@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   answer     is completed by the library, and has only the library's dependents.
  *   this       is completed by a callback thread or a waiting caller, whichever comes first. It
  *              alone says whether the call is done, so the methods that cannot be overridden
- *              (allOf, and state of Java 19) agree with the others.
+ *              (allOf and state) agree with the others.
  *   callbacks  is completed by a callback thread, and has the dependents of thenApply and the like.
  *
  * allOf, anyOf and the stages of other futures attach to this future directly. A waiting caller may
@@ -98,12 +98,11 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
   }
 
   private CompletableFuture<T> start() {
-    var unused =
-        answer.whenComplete(
-            (value, error) -> {
-              answered.complete(true);
-              callbackThreads.execute(() -> runCallbacks(value, error));
-            });
+    var _ =
+        answer.whenComplete((value, error) -> {
+          answered.complete(true);
+          callbackThreads.execute(() -> runCallbacks(value, error));
+        });
     return this;
   }
 
@@ -119,10 +118,9 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
   /* Completes this future if the answer has come. */
   private void publish() {
     if (answer.isDone() && !super.isDone()) {
-      var unused =
-          answer.handle(
-              (value, error) ->
-                  error == null ? super.complete(value) : super.completeExceptionally(error));
+      var _ =
+          answer.handle((value, error) ->
+              error == null ? super.complete(value) : super.completeExceptionally(error));
     }
   }
 
@@ -227,7 +225,7 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
 
   @Override
   public CompletableFuture<T> completeAsync(Supplier<? extends T> supplier, Executor executor) {
-    var unused = answer.completeAsync(supplier, executor);
+    var _ = answer.completeAsync(supplier, executor);
     return this;
   }
 
@@ -251,10 +249,9 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
       return callbacks;
     }
     CompletableFuture<T> done = new ManagedFuture<>();
-    var unused =
-        answer.handle(
-            (value, error) ->
-                error == null ? done.complete(value) : done.completeExceptionally(error));
+    var _ =
+        answer.handle((value, error) ->
+            error == null ? done.complete(value) : done.completeExceptionally(error));
     return done;
   }
 

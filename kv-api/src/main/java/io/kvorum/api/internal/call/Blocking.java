@@ -44,7 +44,6 @@ public final class Blocking {
   }
 
   private static final long CLOSE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final Backoff JOIN_POLLS = Backoff.ofMillis(1, 100);
 
   private Blocking() {}
 
@@ -77,27 +76,16 @@ public final class Blocking {
   /** Waits up to the given time, and returns whether the future is done, however it has ended. */
   public static boolean isDoneWithin(Future<?> future, long nanos) throws InterruptedException {
     try {
-      Object unused = get(future, nanos, TimeUnit.NANOSECONDS);
+      var _ = get(future, nanos, TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException | CancellationException e) {
       // isDone tells
     }
     return future.isDone();
   }
 
-  /**
-   * Waits up to the given time for the end of a thread, and returns whether it has ended. A virtual
-   * thread polls, because {@link Thread#join} waits in a monitor.
-   */
+  /** Waits up to the given time for the end of a thread, and returns whether it has ended. */
   public static boolean join(Thread thread, long nanos) throws InterruptedException {
-    if (!isVirtual()) {
-      during(() -> TimeUnit.NANOSECONDS.timedJoin(thread, nanos));
-    }
-    long left = isVirtual() ? nanos : 0;
-    for (int polls = 0; left > 0 && thread.isAlive(); polls++) {
-      long pause = Math.min(left, JOIN_POLLS.nanos(polls));
-      TimeUnit.NANOSECONDS.sleep(pause);
-      left -= pause;
-    }
+    during(() -> TimeUnit.NANOSECONDS.timedJoin(thread, nanos));
     return !thread.isAlive();
   }
 
@@ -138,7 +126,7 @@ public final class Blocking {
 
   /** Sleeps for the given time, or {@linkplain #unlessClosed until the close}. */
   public static void sleep(long nanos, BooleanSupplier isClosed) throws InterruptedException {
-    boolean unused =
+    boolean _ =
         unlessClosed(
             isClosed,
             nanos,
@@ -170,16 +158,10 @@ public final class Blocking {
 
   /** As {@link #on}. */
   public static void during(Pause pause) throws InterruptedException {
-    on(
-        () -> {
-          pause.await();
-          return true;
-        });
-  }
-
-  /** Whether the calling thread is virtual. Java 17 has no method for that. */
-  public static boolean isVirtual() {
-    return Thread.currentThread().getClass().getName().equals("java.lang.VirtualThread");
+    on(() -> {
+      pause.await();
+      return true;
+    });
   }
 
   static boolean isInPool() {
@@ -196,7 +178,7 @@ public final class Blocking {
    */
 
   static void awaitUninterruptibly(CompletableFuture<?> future, boolean needsSpare) {
-    boolean unused = despiteInterrupts(() -> timesOut(future, needsSpare, Long.MAX_VALUE));
+    boolean _ = despiteInterrupts(() -> timesOut(future, needsSpare, Long.MAX_VALUE));
   }
 
   static void await(CompletableFuture<?> future, boolean needsSpare) throws InterruptedException {
@@ -215,8 +197,7 @@ public final class Blocking {
       throws InterruptedException {
     CountDownLatch done = new CountDownLatch(1);
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    var unused =
-        CompletableFuture.anyOf(future, ended).whenComplete((value, error) -> done.countDown());
+    var _ = CompletableFuture.anyOf(future, ended).whenComplete((value, error) -> done.countDown());
     Wait<Boolean> wait = () -> !done.await(nanos, TimeUnit.NANOSECONDS);
     try {
       return inPool(wait, needsSpare ? () -> false : wait);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.call;
 
-import java.security.PrivilegedAction;
 import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -25,16 +24,16 @@ public final class Daemons {
   }
 
   /** A daemon thread that is not started yet. */
-  @SuppressWarnings({"removal", "ThreadPriorityCheck"})
+  @SuppressWarnings("ThreadPriorityCheck")
   public static Thread thread(String name, ClassLoader loader, Runnable task) {
-    PrivilegedAction<Thread> create = () -> new Thread(ROOT, task, name, 0, false);
-    // Up to JDK 23, a thread keeps the access control context of its creator, with the subject.
     Thread thread =
-        Runtime.version().feature() < 24
-            ? java.security.AccessController.doPrivileged(create)
-            : create.run();
-    thread.setDaemon(true);
-    thread.setPriority(Thread.NORM_PRIORITY);
+        Thread.ofPlatform()
+            .group(ROOT)
+            .name(name)
+            .daemon()
+            .priority(Thread.NORM_PRIORITY)
+            .inheritInheritableThreadLocals(false)
+            .unstarted(task);
     thread.setContextClassLoader(loader);
     return thread;
   }
@@ -83,6 +82,7 @@ public final class Daemons {
   }
 
   /** Sets the calling thread's loader until the result is closed. */
+  @SuppressWarnings("ReferenceEquality")
   public static LoaderScope use(ClassLoader loader) {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
@@ -99,6 +99,7 @@ public final class Daemons {
     void close();
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static boolean sees(ClassLoader loader, Class<?> library) {
     try {
       return loader == library.getClassLoader()
@@ -108,6 +109,7 @@ public final class Daemons {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static boolean isAncestor(ClassLoader loader, @Nullable ClassLoader of) {
     return of != null && (of == loader || isAncestor(loader, of.getParent()));
   }

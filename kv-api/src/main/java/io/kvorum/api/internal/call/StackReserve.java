@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.call;
 
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
+import static java.lang.constant.ConstantDescs.CD_byte;
+import static java.lang.constant.ConstantDescs.CD_int;
+
+import java.lang.classfile.ClassFile;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
-import java.util.List;
 
 /**
  * Makes a caller's stack overflow before a call begins. A call changes the state of Raft, of gRPC
@@ -58,7 +60,7 @@ public final class StackReserve {
 
   private static void invoke(MethodHandle probe) {
     try {
-      int unused = (int) probe.invokeExact(argument);
+      var _ = (int) probe.invokeExact(argument);
     } catch (Error e) {
       throw e;
     } catch (Throwable e) {
@@ -72,35 +74,26 @@ public final class StackReserve {
           MethodHandles.lookup().defineHiddenClass(classFile(frameBytes), true);
       return defined.findStatic(
           defined.lookupClass(), "length", MethodType.methodType(int.class, byte[].class));
-    } catch (IOException | ReflectiveOperationException e) {
+    } catch (ReflectiveOperationException e) {
       throw new LinkageError(
           "internal error: cannot define the class that checks for free stack space", e);
     }
   }
 
-  /* class StackProbe { static int length(byte[] array) { return array.length; } }, see JVMS 4.1. */
-  private static byte[] classFile(int frameBytes) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(bytes);
-    String name = StackReserve.class.getPackageName().replace('.', '/') + "/StackProbe";
-    shorts(out, 0xCAFE, 0xBABE, 0, 61, 8); // Java 17, constants 1 to 7
-    for (String text : List.of(name, "java/lang/Object", "length", "([B)I", "Code")) {
-      out.writeByte(1);
-      out.writeUTF(text);
-    }
-    out.write(new byte[] {7, 0, 1, 7, 0, 2}); // the classes with the first two names
-    shorts(out, 0, 6, 7, 0, 0); // flags, class, superclass, no interfaces, no fields
-    shorts(out, 1, 0x0008, 3, 4); // one static method
-    shorts(out, 1, 5, 0, 15); // its one attribute, of 15 bytes
-    shorts(out, 1, frameBytes / Long.BYTES, 0, 3); // max_stack, max_locals, 3 bytes of code
-    out.write(new byte[] {0x2A, (byte) 0xBE, (byte) 0xAC}); // aload_0, arraylength, ireturn
-    shorts(out, 0, 0, 0); // no handlers, no attributes of code or class
-    return bytes.toByteArray();
-  }
-
-  private static void shorts(DataOutputStream out, int... values) throws IOException {
-    for (int value : values) {
-      out.writeShort(value);
-    }
+  /* class StackProbe { static int length(byte[] array) { return array.length; } } */
+  private static byte[] classFile(int frameBytes) {
+    ClassDesc name = ClassDesc.of(StackReserve.class.getPackageName(), "StackProbe");
+    MethodTypeDesc type = MethodTypeDesc.of(CD_int, CD_byte.arrayType());
+    int lastSlot = frameBytes / Long.BYTES - 1;
+    return ClassFile.of()
+        .build(
+            name,
+            probe ->
+                probe.withMethodBody(
+                    "length",
+                    type,
+                    ClassFile.ACC_STATIC,
+                    code ->
+                        code.aload(0).arraylength().istore(lastSlot).iload(lastSlot).ireturn()));
   }
 }

@@ -19,10 +19,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. The JDK's pools and timers guard their queues with a lock that parks. Up to
- * JDK 23, a virtual thread that parks inside a monitor keeps its carrier. If the lock's next waiter
- * is a virtual thread too, it may never get a carrier, and all virtual threads stop (JDK-8338813).
- * This pool has only a monitor, whose holder always runs.
+ * Implementation notes. Unlike the JDK's pools and timers, this pool has only a monitor, whose holder
+ * never waits.
  *
  * The idle threads are a stack, so a light load keeps few of them alive. One of them, the keeper,
  * sleeps until the first alarm. A thread is woken outside the monitor, which it needs next.
@@ -162,7 +160,7 @@ public class ThreadPool extends AbstractExecutorService {
       Thread nextKeeper = null;
       long sleep = IDLE_NANOS;
       synchronized (this) {
-        boolean unused = Thread.interrupted(); // it was meant for the last task
+        var _ = Thread.interrupted(); // it was meant for the last task
         if (hasSlept) {
           idle.remove(self);
           keeper = self.equals(keeper) ? null : keeper;

@@ -161,7 +161,7 @@ final class CountPlan {
     } else if (scan.reader() instanceof RangeReader.OfTransaction in
         && counted.count > MAX_SINGLE_ROWS) {
       KeyFormat<?> rows = scan.keys().format();
-      long unused = count(scan.over(KeySelection.of(rows, rows.range())), null);
+      var _ = count(scan.over(KeySelection.of(rows, rows.range())), null);
       return scan.through(new RangeReader.OfTransaction(in.transaction(), true)).all();
     }
     return scan.all();
@@ -217,7 +217,7 @@ final class CountPlan {
         scan.reader()
             .query(query, scan.keys().readScope(), index == null ? null : index.schemaKey());
     if (step != null && index != null) {
-      var unused = index.confirmation(step.schema()); // refuses an index that was dropped
+      var _ = index.confirmation(step.schema()); // refuses an index that was dropped
     }
     return step;
   }

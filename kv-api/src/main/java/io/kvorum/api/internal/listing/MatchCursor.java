@@ -72,7 +72,7 @@ interface MatchCursor {
   default MatchCursor filter(Predicate<Match> test, ReadDeadline time) {
     MatchCursor all = this;
     return new MatchCursor() {
-      /** Kept while the time is checked, so that a read can continue after an interrupt. */
+      // Kept while the time is checked, so that a read can continue after an interrupt.
       private @Nullable Match untested;
 
       @Override

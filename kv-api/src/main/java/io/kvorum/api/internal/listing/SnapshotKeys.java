@@ -123,7 +123,7 @@ final class SnapshotKeys {
     ListingIndex index = newest.keys().index();
     if (index != null) {
       KeyValue schema = pinned.reader().entries(List.of(index.schemaKey())).get(0);
-      var unused = index.confirmation(schema == null ? null : schema.value()); // it may be dropped
+      var _ = index.confirmation(schema == null ? null : schema.value()); // it may be dropped
     }
     snapshot = pinned;
     return pinned;

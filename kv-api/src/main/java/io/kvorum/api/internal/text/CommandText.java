@@ -45,15 +45,13 @@ public final class CommandText {
   public static String completed(String message, Function<String, List<String>> options) {
     return COMMAND
         .matcher(message)
-        .replaceAll(
-            found -> {
-              String command = found.group(1);
-              Matcher name = LAST_NAME.matcher(command);
-              int end = name.find() ? name.start() : command.length();
-              String head =
-                  (command.substring(0, end) + " " + quoted(options.apply(command))).strip();
-              return Matcher.quoteReplacement("(kv " + head + command.substring(end) + ")");
-            });
+        .replaceAll(found -> {
+          String command = found.group(1);
+          Matcher name = LAST_NAME.matcher(command);
+          int end = name.find() ? name.start() : command.length();
+          String head = (command.substring(0, end) + " " + quoted(options.apply(command))).strip();
+          return Matcher.quoteReplacement("(kv " + head + command.substring(end) + ")");
+        });
   }
 
   /** Cuts a message into prose and commands, in turn. The parentheses belong to the prose. */

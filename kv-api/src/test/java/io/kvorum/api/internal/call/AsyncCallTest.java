@@ -36,16 +36,14 @@ class AsyncCallTest {
 
   @Test
   void aJoinedCallIsDoneForEveryMethod() throws Exception {
-    var unused = CompletableFuture.allOf(call);
+    var _ = CompletableFuture.allOf(call);
     answer.complete("a");
 
     assertThat(call.join()).isEqualTo("a");
 
     assertThat(CompletableFuture.anyOf(call)).isCompletedWithValue("a");
     assertThat(call.thenApply(String::length)).isCompletedWithValue(1);
-    if (Runtime.version().feature() >= 19) {
-      assertThat(Future.class.getMethod("state").invoke(call)).hasToString("SUCCESS");
-    }
+    assertThat(call.state()).isEqualTo(Future.State.SUCCESS);
   }
 
   @Test
@@ -58,9 +56,7 @@ class AsyncCallTest {
 
     assertThat(CompletableFuture.allOf(call)).isCompletedExceptionally();
     assertThat(call.handle((value, thrown) -> thrown)).isCompletedWithValue(error);
-    if (Runtime.version().feature() >= 19) {
-      assertThat(Future.class.getMethod("exceptionNow").invoke(call)).isSameAs(error);
-    }
+    assertThat(call.exceptionNow()).isSameAs(error);
     runCallbacks();
     assertThat(early).isCompletedWithValue(error);
   }

@@ -61,7 +61,7 @@ class BlockingTest {
   private ForkJoinPool pool = poolWithSpares(0);
   private final AtomicReference<Thread> waiter = new AtomicReference<>();
 
-  /* JDK 17 runs other tasks only if the waiting thread belongs to the future's default executor. */
+  /* Its default executor is the pool of the waiting thread, which may then run other tasks. */
   private final CompletableFuture<String> answer =
       new CompletableFuture<>() {
         @Override
@@ -83,27 +83,25 @@ class BlockingTest {
 
   private <T> CompletableFuture<T> inPool(Callable<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    pool.execute(
-        () -> {
-          waiter.set(Thread.currentThread());
-          try {
-            result.complete(task.call());
-          } catch (Throwable e) {
-            result.completeExceptionally(e);
-          }
-        });
+    pool.execute(() -> {
+      waiter.set(Thread.currentThread());
+      try {
+        result.complete(task.call());
+      } catch (Throwable e) {
+        result.completeExceptionally(e);
+      }
+    });
     return result;
   }
 
   private void awaitParked(CompletableFuture<?> result) {
     await()
         .pollInterval(1, MILLISECONDS)
-        .until(
-            () -> {
-              Thread thread = waiter.get();
-              return result.isDone()
-                  || (thread != null && thread.getState().name().endsWith("WAITING"));
-            });
+        .until(() -> {
+          Thread thread = waiter.get();
+          return result.isDone()
+              || (thread != null && thread.getState().name().endsWith("WAITING"));
+        });
   }
 
   /* Returns whether the task that was queued before the wait has run in the waiting thread. */
@@ -111,17 +109,16 @@ class BlockingTest {
     pool = poolWithSpares(1);
     CompletableFuture<Boolean> isNested = new CompletableFuture<>();
     CompletableFuture<String> result =
-        inPool(
-            () -> {
-              var unused =
-                  CompletableFuture.runAsync(
-                      () -> {
-                        isNested.complete(Thread.currentThread() == waiter.get());
-                        answer.complete("answer");
-                      },
-                      pool);
-              return wait.on(answer);
-            });
+        inPool(() -> {
+          var _ =
+              CompletableFuture.runAsync(
+                  () -> {
+                    isNested.complete(Thread.currentThread() == waiter.get());
+                    answer.complete("answer");
+                  },
+                  pool);
+          return wait.on(answer);
+        });
     assertThat(result.get()).isEqualTo("answer");
     return isNested.get();
   }
@@ -161,14 +158,12 @@ class BlockingTest {
   @Test
   void anInterruptEndsAGetAndStaysSetAfterAJoin() throws Exception {
     CompletableFuture<Boolean> isFlagSet =
-        inPool(
-            () -> {
-              Thread.currentThread().interrupt();
-              assertThatThrownBy(() -> Blocking.get(answer))
-                  .isInstanceOf(InterruptedException.class);
-              Thread.currentThread().interrupt();
-              return Blocking.join(answer).equals("answer") && Thread.interrupted();
-            });
+        inPool(() -> {
+          Thread.currentThread().interrupt();
+          assertThatThrownBy(() -> Blocking.get(answer)).isInstanceOf(InterruptedException.class);
+          Thread.currentThread().interrupt();
+          return Blocking.join(answer).equals("answer") && Thread.interrupted();
+        });
     awaitParked(isFlagSet);
     answer.complete("answer");
 
@@ -188,10 +183,9 @@ class BlockingTest {
 
   @Test
   void aWaitThatTimesOutLeavesNothingAtTheFuture() throws Exception {
-    inPool(
-            () ->
-                assertThatThrownBy(() -> Blocking.get(answer, 1, MILLISECONDS))
-                    .isInstanceOf(TimeoutException.class))
+    inPool(() ->
+            assertThatThrownBy(() -> Blocking.get(answer, 1, MILLISECONDS))
+                .isInstanceOf(TimeoutException.class))
         .get();
 
     assertThat(answer.getNumberOfDependents()).isZero();

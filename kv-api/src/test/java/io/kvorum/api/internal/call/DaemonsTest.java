@@ -28,11 +28,10 @@ class DaemonsTest {
           return tenant.get() + " " + own.getThreadGroup().getName() + " " + own.getPriority();
         };
     FutureTask<String> found =
-        new FutureTask<>(
-            () -> {
-              tenant.set("ann");
-              return inDaemon(inherited).get();
-            });
+        new FutureTask<>(() -> {
+          tenant.set("ann");
+          return inDaemon(inherited).get();
+        });
     Thread creator = new Thread(new ThreadGroup("requests"), found);
     creator.setPriority(Thread.MIN_PRIORITY);
     creator.start();

@@ -98,7 +98,7 @@ class ThreadPoolTest {
         () -> {
           throw new IllegalStateException();
         };
-    var unused = pool.schedule(failing, 0);
+    var _ = pool.schedule(failing, 0);
     pool.executeAll(List.of(failing, () -> seen.add("next")));
 
     String failure = "java.lang.IllegalStateException";
@@ -125,11 +125,10 @@ class ThreadPoolTest {
     ThreadPool pool = pool(1);
     CountDownLatch begun = new CountDownLatch(1);
     Future<?> running =
-        pool.submit(
-            () -> {
-              begun.countDown();
-              return mayGoOn.tryAcquire(1, HOURS);
-            });
+        pool.submit(() -> {
+          begun.countDown();
+          return mayGoOn.tryAcquire(1, HOURS);
+        });
     pool.execute(() -> seen.add("dropped"));
     begun.await();
 

@@ -68,16 +68,13 @@ class AccessPathTest {
             .toList();
 
     assertThat(rows).hasSize(DOCUMENTED.size());
-    DOCUMENTED.forEach(
-        (words, example) ->
-            assertThat(rows)
-                .filteredOn(cells -> cells[1].contains(words))
-                .as(words)
-                .singleElement()
-                .satisfies(
-                    cells ->
-                        assertThat(example.paths())
-                            .containsOnly(cells[2].contains("yes") ? ROWS : KEYS)));
+    DOCUMENTED.forEach((words, example) ->
+        assertThat(rows)
+            .filteredOn(cells -> cells[1].contains(words))
+            .as(words)
+            .singleElement()
+            .satisfies(cells ->
+                assertThat(example.paths()).containsOnly(cells[2].contains("yes") ? ROWS : KEYS)));
   }
 
   @Test

@@ -79,17 +79,16 @@ abstract class KvTarget implements Target {
 
   @Override
   public CompletableFuture<?> compareAndSet(List<byte[]> keys, byte[] value) {
-    return kv().transactAsync(
-            transaction -> {
-              runs.increment();
-              for (byte[] key : keys) {
-                transaction.get(key);
-              }
-              for (byte[] key : keys) {
-                transaction.put(key, value);
-              }
-              return value;
-            });
+    return kv().transactAsync(transaction -> {
+      runs.increment();
+      for (byte[] key : keys) {
+        transaction.get(key);
+      }
+      for (byte[] key : keys) {
+        transaction.put(key, value);
+      }
+      return value;
+    });
   }
 
   @Override
@@ -100,11 +99,10 @@ abstract class KvTarget implements Target {
   @Override
   public CompletableFuture<?> merge(String key) {
     KvMap<String, Long> numbers = kv().map("merged/", Codec.utf8(), Codec.int64());
-    return kv().transactAsync(
-            transaction -> {
-              runs.increment();
-              return numbers.in(transaction).merge(key, 1L, Long::sum);
-            });
+    return kv().transactAsync(transaction -> {
+      runs.increment();
+      return numbers.in(transaction).merge(key, 1L, Long::sum);
+    });
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +32,7 @@ public final class KvorumGroups implements TargetFactory {
       super(folder, place, SyncMode.SYNC);
       this.keys = place.keys();
       for (int i = 0; i < GROUPS; i++) {
-        KvGroup unused = node().groups().add(name(i), members(place));
+        var _ = node().groups().add(name(i), members(place));
       }
     }
 
@@ -59,7 +58,7 @@ public final class KvorumGroups implements TargetFactory {
       if (leads && groups.routes().isEmpty()) {
         Routes routes = Routes.all(name(0));
         for (int i = 0; i < GROUPS; i++) {
-          String unused = groups.get(name(i)).awaitLeader(PATIENCE);
+          var _ = groups.get(name(i)).awaitLeader(PATIENCE);
           groups.get(name(i)).transferLeadership(node().id(), PATIENCE);
           if (i > 0) {
             routes = routes.from(KeySpace.key((long) keys * i / GROUPS), name(i));

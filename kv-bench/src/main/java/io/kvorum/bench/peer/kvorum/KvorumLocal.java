@@ -52,12 +52,12 @@ public final class KvorumLocal implements TargetFactory {
             return settings;
           }
         };
-    Future<?> unused = timer.scheduleWithFixedDelay(() -> read(replica), 0, 1, TimeUnit.SECONDS);
+    Future<?> _ = timer.scheduleWithFixedDelay(() -> read(replica), 0, 1, TimeUnit.SECONDS);
     return replica;
   }
 
   /* Its result is of no interest: a replica without a leader fails the cases themselves. */
   private static void read(KvorumReplica replica) {
-    Future<?> unused = replica.kv().getAsync(new byte[1], ReadOptions.lease());
+    var _ = replica.kv().getAsync(new byte[1], ReadOptions.lease());
   }
 }

@@ -46,7 +46,7 @@ public final class KvorumRing implements TargetFactory {
                 .sorted()
                 .mapToObj(node -> id(node) + "=" + place.address(node))
                 .collect(Collectors.joining(","));
-        KvGroup unused = node().groups().add(name(group), members);
+        var _ = node().groups().add(name(group), members);
       }
     }
 
@@ -67,7 +67,7 @@ public final class KvorumRing implements TargetFactory {
         for (int i = 1; i < count; i++) {
           routes = routes.from(KeySpace.key((long) place.keys() * i / count), name(i));
         }
-        String unused = node().awaitLeader(PATIENCE);
+        var _ = node().awaitLeader(PATIENCE);
         route(routes);
         isRouted = true;
       }

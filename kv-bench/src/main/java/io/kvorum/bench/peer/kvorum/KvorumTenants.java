@@ -104,7 +104,7 @@ public final class KvorumTenants implements TargetFactory {
       if (groups > 1) {
         String name = "g" + own;
         String members = listOf(own, i -> KvorumReplica.id(i) + "=" + place.address(i));
-        String unused = node.groups().add(name, members).awaitLeader(PATIENCE);
+        var _ = node.groups().add(name, members).awaitLeader(PATIENCE);
         if (place.self() % REPLICAS == 0) {
           node.groups().route(Routes.all(KvGroups.FIRST));
           node.groups().move(KeyRange.prefix(new byte[] {'t', (byte) own}), name, PATIENCE);

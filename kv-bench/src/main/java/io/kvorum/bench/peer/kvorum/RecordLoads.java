@@ -55,23 +55,21 @@ final class RecordLoads {
   private void inCommits(long count, ObjLongConsumer<Transaction> write) {
     for (long done = 0; done < count; done += PER_COMMIT) {
       long from = done;
-      kv.transact(
-          tx -> {
-            LongStream.range(from, Math.min(count, from + PER_COMMIT))
-                .forEach(i -> write.accept(tx, i));
-            return null;
-          });
+      kv.transact(tx -> {
+        LongStream.range(from, Math.min(count, from + PER_COMMIT))
+            .forEach(i -> write.accept(tx, i));
+        return null;
+      });
     }
   }
 
   /* The id is not drawn from the seed, which all replicas share. */
   CompletableFuture<?> insert() {
     User user = new User(ThreadLocalRandom.current().nextLong(Integer.MAX_VALUE, Long.MAX_VALUE));
-    return kv.transactAsync(
-        tx -> {
-          users.in(tx).insert(user);
-          return user;
-        });
+    return kv.transactAsync(tx -> {
+      users.in(tx).insert(user);
+      return user;
+    });
   }
 
   @Nullable Object lookUp(int row) {

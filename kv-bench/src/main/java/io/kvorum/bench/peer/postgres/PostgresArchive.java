@@ -17,7 +17,8 @@ final class PostgresArchive implements Archive, AutoCloseable {
       """
       UPDATE documents
       SET revision = (SELECT div(sum(revision), count(*)) FROM documents WHERE id = ANY (?))
-      WHERE id = ?""";
+      WHERE id = ?\
+      """;
   private static final String PAGE_OF_OWNER =
       "SELECT * FROM documents WHERE owner = ? ORDER BY revision, id LIMIT " + PAGE;
 

@@ -26,7 +26,8 @@ final class PostgresBlog implements Blog, AutoCloseable {
       CREATE INDEX ON articles (created, id);
       CREATE INDEX ON articles (author, created, id);
       CREATE TABLE tags (article bigint, tag text, PRIMARY KEY (article, tag));
-      CREATE INDEX ON tags (tag, article)""";
+      CREATE INDEX ON tags (tag, article)\
+      """;
   private static final String INSERT =
       """
       WITH added AS (
@@ -35,7 +36,8 @@ final class PostgresBlog implements Blog, AutoCloseable {
         FROM unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::text[], ?::text[])
           AS given (id, author, created, tags, body)
         RETURNING id, tags)
-      INSERT INTO tags SELECT id, unnest(tags) FROM added""";
+      INSERT INTO tags SELECT id, unnest(tags) FROM added\
+      """;
   private static final String REMOVE =
       "WITH untagged AS (DELETE FROM tags WHERE article = ?) DELETE FROM articles WHERE id = ?";
   private static final String NEWEST_FIRST = " ORDER BY created DESC, id DESC";

@@ -83,17 +83,20 @@ final class PostgresDatabase implements Database, AutoCloseable {
       UPDATE stock SET quantity = quantity - n + CASE WHEN quantity - n < 10 THEN 91 ELSE 0 END,
         sold = sold + n, orders = orders + 1, remoteOrders = remoteOrders + (w <> ?)::int
       FROM unnest(?, ?, ?) AS sale(w, i, n) WHERE warehouse = w AND item = i
-      RETURNING item, substr(labels, ?, ?), quantity, notes""";
+      RETURNING item, substr(labels, ?, ?), quantity, notes\
+      """;
   private static final String COUNT_LOW_STOCK =
       """
       SELECT count(*) FROM stock WHERE warehouse = ? AND quantity < ? AND item = ANY (ARRAY(
         SELECT item FROM order_lines
-        WHERE warehouse = ? AND district = ? AND number >= ? AND number < ?))""";
+        WHERE warehouse = ? AND district = ? AND number >= ? AND number < ?))\
+      """;
   private static final String TAKE_OLDEST_ORDER =
       """
       DELETE FROM new_orders WHERE (warehouse, district, number) = (
         SELECT * FROM new_orders WHERE warehouse = ? AND district = ? ORDER BY number LIMIT 1)
-      RETURNING *""";
+      RETURNING *\
+      """;
   private static final String SHIP =
       """
       WITH shipped AS (
@@ -104,7 +107,8 @@ final class PostgresDatabase implements Database, AutoCloseable {
         WHERE warehouse = w AND district = d AND number = n RETURNING w, d, c, amount)
       UPDATE customers SET balance = balance + total, deliveries = deliveries + 1
       FROM (SELECT w, d, c, sum(amount) AS total FROM billed GROUP BY w, d, c) AS bills
-      WHERE warehouse = w AND district = d AND customer = c""";
+      WHERE warehouse = w AND district = d AND customer = c\
+      """;
 
   private final Sessions sessions;
   private final Ledger ledger = new Ledger();
@@ -308,11 +312,10 @@ final class PostgresDatabase implements Database, AutoCloseable {
   @Override
   public void forEachRow(Consumer<Record> action) {
     for (SqlTable<?> table : TABLES) {
-      sessions.with(
-          session -> {
-            session.scan(table, action);
-            return table;
-          });
+      sessions.with(session -> {
+        session.scan(table, action);
+        return table;
+      });
     }
   }
 

@@ -28,11 +28,13 @@ final class PostgresRegister implements Register, AutoCloseable {
       """
       SELECT destination FROM facilities JOIN forwardings USING (subscriber, kind)
       WHERE subscriber = ? AND kind = ? AND active AND startHour <= ? AND endHour > ?
-      ORDER BY startHour""";
+      ORDER BY startHour\
+      """;
   private static final String CONFIGURE =
       """
       WITH flagged AS (UPDATE subscribers SET flags = ? WHERE id = ?)
-      UPDATE facilities SET setting = ? WHERE subscriber = ? AND kind = ?""";
+      UPDATE facilities SET setting = ? WHERE subscriber = ? AND kind = ?\
+      """;
   private static final String OWNER = "(SELECT id FROM subscribers WHERE number = ?)";
   private static final String FORWARD =
       "INSERT INTO forwardings SELECT subscriber, kind, ?, ?, ? FROM facilities WHERE subscriber = "
@@ -87,15 +89,14 @@ final class PostgresRegister implements Register, AutoCloseable {
 
   @Override
   public List<String> destinations(ServiceKey key, int startHour, int endHour) {
-    return call(
-        sql ->
-            sql.list(
-                row -> row.getString(1),
-                DESTINATIONS,
-                key.subscriber(),
-                key.kind(),
-                startHour,
-                endHour));
+    return call(sql ->
+        sql.list(
+            row -> row.getString(1),
+            DESTINATIONS,
+            key.subscriber(),
+            key.kind(),
+            startHour,
+            endHour));
   }
 
   @Override

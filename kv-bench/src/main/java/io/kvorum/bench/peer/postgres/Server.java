@@ -58,10 +58,9 @@ final class Server implements AutoCloseable {
               .map(each -> each.resolve("bin"))
               .filter(bin -> Files.exists(bin.resolve("initdb")))
               .max(Comparator.naturalOrder())
-              .orElseThrow(
-                  () ->
-                      new LoadFailedException(
-                          "no PostgreSQL server is installed in " + INSTALLED, null));
+              .orElseThrow(() ->
+                  new LoadFailedException(
+                      "no PostgreSQL server is installed in " + INSTALLED, null));
     }
   }
 

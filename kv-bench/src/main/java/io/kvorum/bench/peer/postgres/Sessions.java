@@ -38,19 +38,17 @@ final class Sessions implements AutoCloseable {
   }
 
   void execute(String sql) {
-    with(
-        session -> {
-          session.execute(sql);
-          return sql;
-        });
+    with(session -> {
+      session.execute(sql);
+      return sql;
+    });
   }
 
   /** Whether this table exists. The process that loads the rows has created it for all others. */
   boolean exists(SqlTable<?> table) {
     String query = "SELECT to_regclass(?) IS NOT NULL";
-    return with(
-        session ->
-            session.autoCommit(sql -> sql.one(row -> row.getBoolean(1), query, table.name())));
+    return with(session ->
+        session.autoCommit(sql -> sql.one(row -> row.getBoolean(1), query, table.name())));
   }
 
   /** Inserts rows of one of these tables in one transaction. */

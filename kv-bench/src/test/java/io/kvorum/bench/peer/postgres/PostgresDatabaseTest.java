@@ -81,7 +81,7 @@ final class PostgresDatabaseTest {
     assertThatThrownBy(() -> database.newOrder(mistyped)).isInstanceOf(UnknownItemException.class);
     List<Object> answers = new ArrayList<>();
     List<RuntimeException> failures = new CopyOnWriteArrayList<>();
-    try (AutoCloseable unused = database.startWorkers(SCALE.warehouses(), failures::add)) {
+    try (AutoCloseable _ = database.startWorkers(SCALE.warehouses(), failures::add)) {
       for (int i = 0; i < CALLS && failures.isEmpty(); i++) {
         answers.add(terminal.call());
         if (database.backlog() > 0) {

@@ -169,9 +169,8 @@ final class RecordsCheck {
       try (HashFile values = new HashFile()) {
         file.accept((entry, place) -> remember(entry, values));
         destinations.values().forEach(into -> addStored(into, values));
-        file.accept(
-            (entry, place) ->
-                checkRow(new KeyValue(entry.key(), entry.value()), place, "this row", values));
+        file.accept((entry, place) ->
+            checkRow(new KeyValue(entry.key(), entry.value()), place, "this row", values));
         destinations.values().forEach(into -> checkEarlierRows(into, values));
       }
     }
@@ -207,12 +206,11 @@ final class RecordsCheck {
       Predicate<Mutation.Put> selects,
       BiConsumer<Mutation.Put, Place> onDifference) {
     StoredTwins twins = new StoredTwins(to, !keepsExisting, onDifference);
-    file.accept(
-        (entry, place) -> {
-          if (of(untouched, entry.key()) != null && selects.test(entry)) {
-            twins.add(entry, place);
-          }
-        });
+    file.accept((entry, place) -> {
+      if (of(untouched, entry.key()) != null && selects.test(entry)) {
+        twins.add(entry, place);
+      }
+    });
     twins.flush();
   }
 
@@ -253,7 +251,7 @@ final class RecordsCheck {
     if (into == null) {
       return;
     }
-    boolean unused = addEntry(into, new KeyValue(entry.key(), entry.value()), values);
+    var _ = addEntry(into, new KeyValue(entry.key(), entry.value()), values);
     if (Arrays.compareUnsigned(entry.key(), into.firstKey) < 0) {
       into.firstKey = entry.key();
     }
@@ -364,21 +362,19 @@ final class RecordsCheck {
   void write(Consumer<EntryVisitor> file, Loading loading) {
     if (!destinations.isEmpty()) {
       to.kv()
-          .transact(
-              tx -> {
-                destinations.values().forEach(into -> into.mark.acquire(tx, into.isStored));
-                return null;
-              });
+          .transact(tx -> {
+            destinations.values().forEach(into -> into.mark.acquire(tx, into.isStored));
+            return null;
+          });
     }
-    file.accept(
-        (entry, place) -> {
-          Destination into = of(destinations, entry.key());
-          if (of(untouched, entry.key()) != null) {
-            loading.countStored();
-          } else if (into == null || into.takes(entry.key())) {
-            loading.visit(entry, place);
-          }
-        });
+    file.accept((entry, place) -> {
+      Destination into = of(destinations, entry.key());
+      if (of(untouched, entry.key()) != null) {
+        loading.countStored();
+      } else if (into == null || into.takes(entry.key())) {
+        loading.visit(entry, place);
+      }
+    });
     loading.finish();
     open(loading);
   }
@@ -390,15 +386,14 @@ final class RecordsCheck {
       Description owner = into.description;
       if (into.isRepaired()) {
         loading.committed(
-            into.mark.openRepaired(
-                defect -> {
-                  if (!defect.kind().isRepairable()) {
-                    failures.add(
-                        owner
-                            + " is open, but has duplicate or damaged rows; list them "
-                            + CommandText.about("tables check", owner.name()));
-                  }
-                }));
+            into.mark.openRepaired(defect -> {
+              if (!defect.kind().isRepairable()) {
+                failures.add(
+                    owner
+                        + " is open, but has duplicate or damaged rows; list them "
+                        + CommandText.about("tables check", owner.name()));
+              }
+            }));
       } else if (owner.isQueue() && differsFromFile(into)) {
         failures.add(
             "cannot finish importing "

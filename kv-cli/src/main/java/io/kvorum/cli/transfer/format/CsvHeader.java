@@ -176,13 +176,12 @@ public record CsvHeader(
   /** Whether another header has keys, values and expiries where this one has them. */
   boolean isLike(List<String> other) {
     return IntStream.range(0, Math.max(names.size(), other.size()))
-        .allMatch(
-            i -> {
-              String own = i < names.size() ? names.get(i) : "";
-              String its = i < other.size() ? other.get(i) : "";
-              return Field.named(own).equals(Field.named(its))
-                  && Field.isExpiry(own) == Field.isExpiry(its);
-            });
+        .allMatch(i -> {
+          String own = i < names.size() ? names.get(i) : "";
+          String its = i < other.size() ? other.get(i) : "";
+          return Field.named(own).equals(Field.named(its))
+              && Field.isExpiry(own) == Field.isExpiry(its);
+        });
   }
 
   boolean isOfSheet() {

@@ -153,7 +153,7 @@ public final class CsvRows {
           }
           break;
         } else if (peek() != QUOTE) {
-          boolean unused = skipSpaces();
+          var _ = skipSpaces();
           if (isCellEnd(peek())) {
             return new Cell(text.toString(), true, false);
           }

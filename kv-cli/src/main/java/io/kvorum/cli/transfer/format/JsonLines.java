@@ -200,7 +200,7 @@ public final class JsonLines {
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       Place place = place();
       byte[] key = place.bytes(new Field(true, ByteForm.TEXT), parser.currentName());
-      JsonToken unused = parser.nextToken();
+      var _ = parser.nextToken();
       reading.entry(place, key, text(new Field(false, ByteForm.TEXT)).bytes(false), 0);
     }
   }

@@ -100,7 +100,7 @@ public final class Source implements AutoCloseable {
   private static FileChannel copy(InputStream in) throws IOException {
     FileChannel copy = temporaryFile();
     try {
-      long unused = in.transferTo(Channels.newOutputStream(copy));
+      var _ = in.transferTo(Channels.newOutputStream(copy));
       return copy;
     } catch (IOException | RuntimeException e) {
       copy.close();

@@ -100,12 +100,11 @@ public final class XlsxArchive implements Closeable {
     String workbook =
         partOfType(relations(""), "officeDocument")
             .filter(part -> part.endsWith(".xml"))
-            .orElseThrow(
-                () ->
-                    new InvalidInputException(
-                        file
-                            + " is an archive, but not an .xlsx workbook; save it as .xlsx"
-                            + " or .csv"));
+            .orElseThrow(() ->
+                new InvalidInputException(
+                    file
+                        + " is an archive, but not an .xlsx workbook; save it as .xlsx"
+                        + " or .csv"));
     Map<String, Relation> relations = relations(workbook);
     try (XmlPart xml = part(workbook, SMALL_BYTES)) {
       while (xml.next()) {

@@ -29,10 +29,8 @@ public final class XlsxText {
   static String unescaped(String text) {
     return ESCAPE
         .matcher(text)
-        .replaceAll(
-            found ->
-                Matcher.quoteReplacement(
-                    Character.toString(HexFormat.fromHexDigits(found.group(1)))));
+        .replaceAll(found ->
+            Matcher.quoteReplacement(Character.toString(HexFormat.fromHexDigits(found.group(1)))));
   }
 
   /** Whether a spreadsheet may change this text when it saves the workbook. */

@@ -58,7 +58,7 @@ final class XmlPart implements Closeable {
     XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
-    // Each &quot; counts towards these limits, which are 100,000 from JDK 24 on.
+    // Each &quot; counts towards these limits, which are 100,000 by default.
     factory.setProperty("jdk.xml.totalEntitySizeLimit", "0");
     factory.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
     factory.setProperty("jdk.xml.maxElementDepth", "0"); // MAX_DEPTH has the clearer message

@@ -79,53 +79,45 @@ final class ConvertedCells {
    * that a known spreadsheet has only rounded.
    */
   static void check(InputRow row, Map<String, Object> stored, boolean isOfSpreadsheet) {
-    row.cells.forEach(
-        (column, cell) -> {
-          Object old = column.get(stored);
-          if (cell.confirmation() == null
-              || !(column.get(row.fields) instanceof String value)
-              || value.equals(String.valueOf(old))) {
-            return;
-          }
-          String asText = "; if it is meant as text, " + cell.confirmation();
-          Verdict verdict = old == null ? Verdict.EDITED : judge(column, old + "", value, cell);
-          if (ERROR.matcher(cell.text()).matches()) {
-            row.refuse(column, cell.text(), "is a spreadsheet's error value" + asText);
-          } else if (verdict == Verdict.SAME || (verdict == Verdict.ROUNDED && isOfSpreadsheet)) {
-            column.set(row.fields, old);
-          } else if (verdict != Verdict.EDITED) {
-            String keep = "; --from spreadsheet keeps that value";
-            String source = "the stored " + Place.quoted(old);
-            row.refuse(
-                column,
-                cell.text(),
-                reason(cell, verdict == Verdict.ROUNDED ? source + keep : source));
-          } else if (column.isVerbatim()
-              && !cell.isQuoted()
-              && SHORTENED.matcher(value).matches()) {
-            row.refuse(column, cell.text(), "may have been shortened by a spreadsheet" + asText);
-          }
-        });
+    row.cells.forEach((column, cell) -> {
+      Object old = column.get(stored);
+      if (cell.confirmation() == null
+          || !(column.get(row.fields) instanceof String value)
+          || value.equals(String.valueOf(old))) {
+        return;
+      }
+      String asText = "; if it is meant as text, " + cell.confirmation();
+      Verdict verdict = old == null ? Verdict.EDITED : judge(column, old + "", value, cell);
+      if (ERROR.matcher(cell.text()).matches()) {
+        row.refuse(column, cell.text(), "is a spreadsheet's error value" + asText);
+      } else if (verdict == Verdict.SAME || (verdict == Verdict.ROUNDED && isOfSpreadsheet)) {
+        column.set(row.fields, old);
+      } else if (verdict != Verdict.EDITED) {
+        String keep = "; --from spreadsheet keeps that value";
+        String source = "the stored " + Place.quoted(old);
+        row.refuse(
+            column, cell.text(), reason(cell, verdict == Verdict.ROUNDED ? source + keep : source));
+      } else if (column.isVerbatim() && !cell.isQuoted() && SHORTENED.matcher(value).matches()) {
+        row.refuse(column, cell.text(), "may have been shortened by a spreadsheet" + asText);
+      }
+    });
   }
 
   /** For a row that differs from its base, and that has no stored row to show in which cells. */
   static void checkWithoutOriginal(InputRow row, Predicate<Column> mayDiffer) {
-    row.cells.forEach(
-        (column, cell) -> {
-          String text = cell.text();
-          boolean isSuspect =
-              column.isWhole()
-                  ? ROUNDED.matcher(text).matches()
-                  : column.isRetypable() && (isValue(text) || !ungarbled(text).equals(text));
-          if (isSuspect && cell.confirmation() != null && mayDiffer.test(column)) {
-            row.refuse(
-                column,
-                text,
-                reason(cell, "an exported value")
-                    + "; a new row needs an empty "
-                    + Baseline.COLUMN);
-          }
-        });
+    row.cells.forEach((column, cell) -> {
+      String text = cell.text();
+      boolean isSuspect =
+          column.isWhole()
+              ? ROUNDED.matcher(text).matches()
+              : column.isRetypable() && (isValue(text) || !ungarbled(text).equals(text));
+      if (isSuspect && cell.confirmation() != null && mayDiffer.test(column)) {
+        row.refuse(
+            column,
+            text,
+            reason(cell, "an exported value") + "; a new row needs an empty " + Baseline.COLUMN);
+      }
+    });
   }
 
   static String reason(InputRow.Cell cell, String original) {

@@ -72,7 +72,7 @@ final class ConvertedKeys implements Closeable {
     if (meaning != null && (!key.isWhole() || ConvertedCells.ROUNDED.matcher(text).matches())) {
       String reason = ConvertedCells.reason(cell, "the stored " + STORED);
       hasSuspects = true;
-      Optional<String> unused =
+      var _ =
           suspects.putIfAbsent(
               meaning.getBytes(UTF_8),
               row.place.describe(InputRow.refusal(key, cell.text(), reason)));

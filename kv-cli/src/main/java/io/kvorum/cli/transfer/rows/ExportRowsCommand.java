@@ -160,21 +160,18 @@ public final class ExportRowsCommand implements Callable<Integer> {
       PostgresFolder scripts =
           new PostgresFolder(tables(Schemas.of(from.kv()).with(snapshot.options())));
       long rows =
-          target.writeFolder(
-              files -> {
-                long sum = 0;
-                for (PostgresFolder.Table table : scripts.tables()) {
-                  RowExport export = new RowExport(table.rows, times, false);
-                  sum +=
-                      files.write(
-                          table.file, out -> write(from, snapshot, export, table.output(out)));
-                }
-                byte[] script = scripts.script(snapshot.timestamp()).getBytes(UTF_8);
-                Object unused =
-                    files.write(
-                        PostgresFolder.SCRIPT, new ByteArrayInputStream(script)::transferTo);
-                return sum;
-              });
+          target.writeFolder(files -> {
+            long sum = 0;
+            for (PostgresFolder.Table table : scripts.tables()) {
+              RowExport export = new RowExport(table.rows, times, false);
+              sum +=
+                  files.write(table.file, out -> write(from, snapshot, export, table.output(out)));
+            }
+            byte[] script = scripts.script(snapshot.timestamp()).getBytes(UTF_8);
+            Object _ =
+                files.write(PostgresFolder.SCRIPT, new ByteArrayInputStream(script)::transferTo);
+            return sum;
+          });
       int tables = scripts.tables().size();
       summarize(
           new JsonObject()

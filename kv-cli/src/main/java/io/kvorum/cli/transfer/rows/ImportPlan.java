@@ -194,11 +194,10 @@ final class ImportPlan implements Closeable {
     drafts.finish(file, key -> keys.get(key) != HashFile.ABSENT, errors);
     List<int[]> givers = new ArrayList<>();
     int[] bytes = new int[blockedOffsets.size()];
-    holders.forEach(
-        row -> {
-          bytes[givers.size()] = row.bytes();
-          givers.add(blockedGivers(row));
-        });
+    holders.forEach(row -> {
+      bytes[givers.size()] = row.bytes();
+      givers.add(blockedGivers(row));
+    });
     groups = WriteOrder.groups(givers.toArray(int[][]::new));
     for (int[] group : groups) {
       if (group.length > 1

@@ -107,7 +107,7 @@ final class PostgresArray {
   private String quoted() {
     StringBuilder element = new StringBuilder();
     while (!skips('"')) {
-      boolean unused = skips('\\');
+      var _ = skips('\\');
       require(at < text.length());
       element.append(text.charAt(at++));
     }

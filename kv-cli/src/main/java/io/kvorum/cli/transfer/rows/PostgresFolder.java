@@ -74,7 +74,7 @@ final class PostgresFolder {
     List<String> all = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
       CharBuffer chars = CharBuffer.wrap(names.get(i));
-      Object unused = UTF_8.newEncoder().encode(chars, ByteBuffer.allocate(MAX_NAME_BYTES), true);
+      var _ = UTF_8.newEncoder().encode(chars, ByteBuffer.allocate(MAX_NAME_BYTES), true);
       String name = chars.flip().toString();
       if (name.indexOf('\0') >= 0) { // psql would end the line there, and miss the closing quote
         throw new KvException(

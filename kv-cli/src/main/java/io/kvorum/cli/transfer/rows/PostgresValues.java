@@ -141,7 +141,7 @@ final class PostgresValues {
     if (tree instanceof String text && text.indexOf('\0') >= 0) {
       throw new IllegalArgumentException("has a text with a zero character");
     } else if (tree instanceof Json.Numeral number) {
-      String unused = numeric(number.text());
+      var _ = numeric(number.text());
     } else if (tree instanceof List<?> list) {
       list.forEach(PostgresValues::checkJson);
     } else if (tree instanceof Map<?, ?> map) {

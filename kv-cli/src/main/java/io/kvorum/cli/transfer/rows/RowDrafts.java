@@ -139,11 +139,10 @@ final class RowDrafts implements Closeable {
   }
 
   private List<Stored> leading(List<byte[]> keys) {
-    return kv.transact(
-        tx ->
-            table.leading(tx, keys).stream()
-                .map(row -> new Stored(row, row == null ? 0 : tx.expireAt(row.storeKey())))
-                .toList());
+    return kv.transact(tx ->
+        table.leading(tx, keys).stream()
+            .map(row -> new Stored(row, row == null ? 0 : tx.expireAt(row.storeKey())))
+            .toList());
   }
 
   private Optional<Draft> check(

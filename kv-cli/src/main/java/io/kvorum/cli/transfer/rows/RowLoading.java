@@ -45,11 +45,10 @@ final class RowLoading {
     this.to = to;
     this.loop =
         new StepLoop(to.kv(), "the import into " + table.description(), BATCH_ROWS, BATCH_BYTES)
-            .halvingAfter(
-                e ->
-                    e instanceof ConflictException
-                        || e instanceof DuplicateKeyException
-                        || e instanceof FieldException);
+            .halvingAfter(e ->
+                e instanceof ConflictException
+                    || e instanceof DuplicateKeyException
+                    || e instanceof FieldException);
     this.table = table;
     this.file = file;
     this.journal = journal;
@@ -94,19 +93,18 @@ final class RowLoading {
     try {
       long now = to.millis();
       List<List<RowSpool.Change>> done =
-          loop.commit(
-              (tx, step) -> {
-                journal.begin(tx);
-                List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
-                List<RowSpool.Change> rows = part.stream().flatMap(List::stream).toList();
-                checkUnchanged(tx, rows.stream().filter(row -> row.expected() != 0).toList());
-                var fields = rows.stream().map(RowSpool.Change::fields).toList();
-                journal.add(
-                    tx,
-                    fields.stream().map(table::storeKeyOf).toList(),
-                    () -> table.putAll(tx, fields, i -> expiry(rows.get(i).expireAt(), now)));
-                return part;
-              });
+          loop.commit((tx, step) -> {
+            journal.begin(tx);
+            List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
+            List<RowSpool.Change> rows = part.stream().flatMap(List::stream).toList();
+            checkUnchanged(tx, rows.stream().filter(row -> row.expected() != 0).toList());
+            var fields = rows.stream().map(RowSpool.Change::fields).toList();
+            journal.add(
+                tx,
+                fields.stream().map(table::storeKeyOf).toList(),
+                () -> table.putAll(tx, fields, i -> expiry(rows.get(i).expireAt(), now)));
+            return part;
+          });
       written += done.stream().mapToInt(List::size).sum();
       progress.reached(written);
       return done.size();

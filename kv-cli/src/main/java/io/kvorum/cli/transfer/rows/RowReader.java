@@ -352,21 +352,20 @@ final class RowReader implements Source.Content {
     }
     InputRow row = new InputRow(place);
     setExtras(row, i -> object.get(given.get(i)));
-    columns.forEach(
-        (index, column) -> {
-          Object value = object.get(given.get(index));
-          if (mayHaveHex && column.isBytes() && value instanceof String text && isHex(text)) {
-            row.refuse(column, text, CsvCells.twoReadings(HEX_OR_BASE64).getMessage());
-          }
-          set(
-              row,
-              column,
-              String.valueOf(value),
-              () ->
-                  database == null
-                      ? values.ofJson(column, value)
-                      : values(database).read(place, column, value));
-        });
+    columns.forEach((index, column) -> {
+      Object value = object.get(given.get(index));
+      if (mayHaveHex && column.isBytes() && value instanceof String text && isHex(text)) {
+        row.refuse(column, text, CsvCells.twoReadings(HEX_OR_BASE64).getMessage());
+      }
+      set(
+          row,
+          column,
+          String.valueOf(value),
+          () ->
+              database == null
+                  ? values.ofJson(column, value)
+                  : values(database).read(place, column, value));
+    });
     end(row);
   }
 
@@ -458,10 +457,9 @@ final class RowReader implements Source.Content {
     }
     splitRecords =
         columns.values().stream()
-            .flatMap(
-                column ->
-                    IntStream.range(1, column.path().size())
-                        .mapToObj(depth -> new Column(column.path().subList(0, depth))))
+            .flatMap(column ->
+                IntStream.range(1, column.path().size())
+                    .mapToObj(depth -> new Column(column.path().subList(0, depth))))
             .distinct()
             // A database writes no blank rows, so its nulls in a key are values.
             .filter(outer -> database == null || outer.path().size() > 1 || !key.contains(outer))

@@ -101,13 +101,12 @@ final class RecordsCheckTest extends OneNodeFixture {
   @Test
   void anInterruptedImportIsReportedAndCanBeUndone() throws IOException {
     String undo = "undo --yes --prefix=q/ --timestamp=" + kv.readTimestamp();
-    assertThatThrownBy(
-            () ->
-                load(
-                    () -> {},
-                    () -> {
-                      throw new IllegalStateException("interrupted");
-                    }))
+    assertThatThrownBy(() ->
+            load(
+                () -> {},
+                () -> {
+                  throw new IllegalStateException("interrupted");
+                }))
         .hasMessage("interrupted");
     assertThat(output(0, "queues list")).contains("closed by kv import");
     Path part =

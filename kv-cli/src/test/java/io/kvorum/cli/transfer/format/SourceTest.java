@@ -146,7 +146,8 @@ class SourceTest {
         """
         [{"key":"L2E=","create_revision":2,"mod_revision":2,"version":1,"value":"OA==","lease":0},
          {"key":"L2I=","create_revision":3,"mod_revision":3,"version":1},
-         {"key":"L2M=","create_revision":4,"mod_revision":4,"version":1,"lease":7587869389411}]""";
+         {"key":"L2M=","create_revision":4,"mod_revision":4,"version":1,"lease":7587869389411}]\
+        """;
     assertThat(read(list)).containsExactly("/a=8", "/b=");
     assertThat(
             read(
@@ -188,7 +189,8 @@ class SourceTest {
                 """
                 {"key":"a","value":"1","expire_at":"2030-01-31T12:00:00.250Z"}
                 {"key":"b","value":"2","expire_at":null}
-                {"key":"c","value":"3","expire_at":"1970-01-01T00:00:00Z"}"""))
+                {"key":"c","value":"3","expire_at":"1970-01-01T00:00:00Z"}\
+                """))
         .containsExactly(expected, "b=2", "c=3 until 1970-01-01T00:00:00.001Z");
     for (String time : List.of("17:30:00.25+0530", "10:00:00.25-02", "17:30:00.25+05:30")) {
       assertThat(read("key,value,expire_at\na,1,2030-01-31T" + time)).containsExactly(expected);

@@ -115,11 +115,10 @@ class DatabaseProperties {
   @Property(tries = 300)
   void escapedCellsAreSplitOnlyAtBareSeparators(@ForAll Random random) throws IOException {
     List<List<String>> rows =
-        Stream.generate(
-                () ->
-                    Stream.generate(() -> text(random).replaceAll("[\\\\\t\n]", "\\\\$0"))
-                        .limit(random.nextInt(1, 4))
-                        .toList())
+        Stream.generate(() ->
+                Stream.generate(() -> text(random).replaceAll("[\\\\\t\n]", "\\\\$0"))
+                    .limit(random.nextInt(1, 4))
+                    .toList())
             .limit(5)
             .toList();
     boolean keepsReturn = random.nextBoolean();

@@ -117,11 +117,10 @@ class RowProperties {
     for (int[] group : groups) {
       List<Integer> members = Arrays.stream(group).boxed().toList();
       members.forEach(row -> assertThat(written.add(row)).isTrue());
-      members.forEach(
-          row ->
-              assertThat(reached(row, givers, new HashSet<>()))
-                  .containsAll(members)
-                  .isSubsetOf(written));
+      members.forEach(row ->
+          assertThat(reached(row, givers, new HashSet<>()))
+              .containsAll(members)
+              .isSubsetOf(written));
     }
     assertThat(written).hasSize(rows);
   }

@@ -86,14 +86,11 @@ final class ArchiveWriter implements AutoCloseable {
         (isNoted ? plan.runs() : plan.keptRuns())
             .stream()
                 .filter(old -> !old.begin().equals(tip.run().begin()))
-                .filter(
-                    old ->
-                        listing.stream()
-                            .filter(
-                                backup ->
-                                    Positions.leadsTo(
-                                        RestorePlan.position(backup), old.end().position()))
-                            .anyMatch(backup -> !BackupListing.isEmptyPrefix(backup)))
+                .filter(old ->
+                    listing.stream()
+                        .filter(backup ->
+                            Positions.leadsTo(RestorePlan.position(backup), old.end().position()))
+                        .anyMatch(backup -> !BackupListing.isEmptyPrefix(backup)))
                 .toList();
     if (isInBucket) {
       fileBegins.addAll(backups);

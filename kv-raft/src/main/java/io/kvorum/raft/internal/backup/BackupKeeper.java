@@ -521,7 +521,7 @@ public final class BackupKeeper extends ClusterBackup {
   public void close() {
     StackReserve.checkStep();
     worker.stop();
-    boolean unused = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
+    var _ = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
     if (!hasPruningEnded(CLOSE_SECONDS)) {
       LOG.warn(
           "{}: the node is closing before it has finished pruning the old backups in {};"

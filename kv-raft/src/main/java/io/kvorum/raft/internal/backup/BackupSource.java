@@ -151,7 +151,7 @@ public final class BackupSource implements LogSource {
   private HeldCheckpoint checkpoint() {
     Lineage unusedLineage = lineage();
     try {
-      LogPosition unused = Blocking.join(stateMachine.checkpoint(CHECKPOINT_TIMEOUT));
+      var _ = Blocking.join(stateMachine.checkpoint(CHECKPOINT_TIMEOUT));
     } catch (CompletionException e) {
       Throwable cause = CompletionCause.of(e);
       if (closing.isCancelled()
@@ -204,7 +204,7 @@ public final class BackupSource implements LogSource {
     if (!hasCheckpoint(index)) {
       CompletableFuture<LogPosition> taken = stateMachine.checkpoint(CHECKPOINT_TIMEOUT);
       if (Waiting.untilDone(taken, ANSWER_SECONDS, ticker)) {
-        LogPosition unused = Waiting.until(ticker.passed(), taken, UnavailableException::new);
+        LogPosition _ = Waiting.until(ticker.passed(), taken, UnavailableException::new);
       }
     }
     return hasCheckpoint(index);

@@ -7,7 +7,6 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
@@ -35,7 +34,7 @@ public final class Backups implements Archivable, AutoCloseable {
 
   private static final Duration SHORTEST = Duration.ofMinutes(1);
 
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
   private final String replica;
   private final BackupSource source;
   private final Scheduler scheduler;
@@ -165,7 +164,7 @@ public final class Backups implements Archivable, AutoCloseable {
 
   /** Notes that the folder holds no backup. The {@link #age} goes on rising. */
   void lost() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (restorable != null) {
         firstKept = restorable;
         restorable = null;
@@ -188,18 +187,17 @@ public final class Backups implements Archivable, AutoCloseable {
     List<BackupStatus> all = archivers.toList();
     return all.stream()
         .max(Comparator.comparing(each -> each.fullBackupAge().orElse(Duration.ZERO)))
-        .map(
-            oldest ->
-                new BackupStatus(
-                    all.stream().anyMatch(BackupStatus::isKeeper),
-                    all.stream().flatMap(each -> each.problem().stream()).findFirst(),
-                    oldest.fullBackupAge(),
-                    oldest.fullBackupInterval()));
+        .map(oldest ->
+            new BackupStatus(
+                all.stream().anyMatch(BackupStatus::isKeeper),
+                all.stream().flatMap(each -> each.problem().stream()).findFirst(),
+                oldest.fullBackupAge(),
+                oldest.fullBackupInterval()));
   }
 
   @Override
   public void expect() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (firstKept == null) {
         Instant since = note.read().orElseGet(scheduler::now);
         firstKept = since;
@@ -210,7 +208,7 @@ public final class Backups implements Archivable, AutoCloseable {
 
   @Override
   public void restores(Instant time) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       Instant before = restorable;
       if (before == null || time.isAfter(before)) {
         restorable = time;

@@ -155,11 +155,8 @@ public final class GroupsArchiver {
   Optional<KvException> commitsProblem() {
     return Optional.ofNullable(problem)
         .or(progress::stall)
-        .or(
-            () ->
-                kept.values().stream()
-                    .flatMap(group -> group.commitsProblem().stream())
-                    .findFirst());
+        .or(() ->
+            kept.values().stream().flatMap(group -> group.commitsProblem().stream()).findFirst());
   }
 
   /** Whether a group should have another full backup by now. */
@@ -195,11 +192,10 @@ public final class GroupsArchiver {
       try {
         reached =
             recordPoint(() -> deadline, deadline::hasPassed)
-                .orElseThrow(
-                    () ->
-                        new UnavailableException(
-                            "cannot record a restore point: a new group has not been backed up yet",
-                            null));
+                .orElseThrow(() ->
+                    new UnavailableException(
+                        "cannot record a restore point: a new group has not been backed up yet",
+                        null));
         problem = null;
       } catch (IOException | RuntimeException e) {
         tell(e);
@@ -372,7 +368,6 @@ public final class GroupsArchiver {
     StackReserve.checkStep();
     closing.countDown();
     long end = scheduler.nanos() + TimeUnit.MINUTES.toNanos(1);
-    boolean unused =
-        Blocking.despiteInterrupts(() -> Blocking.join(thread, end - scheduler.nanos()));
+    boolean _ = Blocking.despiteInterrupts(() -> Blocking.join(thread, end - scheduler.nanos()));
   }
 }

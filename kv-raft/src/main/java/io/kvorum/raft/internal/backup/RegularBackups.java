@@ -127,7 +127,7 @@ final class RegularBackups {
     try {
       CheckpointExport.Source checkpoint = source.open();
       progress.step();
-      Backup unused = Backups.write(checkpoint, folder, this::isCancelled, scheduler);
+      Backup _ = Backups.write(checkpoint, folder, this::isCancelled, scheduler);
       found(0);
     } catch (RuntimeException e) {
       if (!isCancelled()) {

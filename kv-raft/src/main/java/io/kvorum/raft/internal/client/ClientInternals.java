@@ -59,7 +59,7 @@ record ClientInternals(
 
   @Override
   public int groupsAt(long timestamp) {
-    long unused = client.readTimestamp(); // brings the routes up to date
+    var _ = client.readTimestamp(); // brings the routes up to date
     return groups(KeyRange.all(), timestamp).size();
   }
 

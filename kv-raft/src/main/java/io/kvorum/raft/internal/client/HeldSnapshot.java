@@ -63,7 +63,7 @@ public final class HeldSnapshot {
 
   private Runnable open(Deadline deadline) {
     try {
-      Object unused = KvClient.await(send(hold, deadline), deadline);
+      var _ = KvClient.await(send(hold, deadline), deadline);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -75,12 +75,11 @@ public final class HeldSnapshot {
   private CompletableFuture<?> send(HoldProto message, Deadline deadline) {
     isSent = true;
     return CompletableFuture.completedFuture(message)
-        .thenCompose(
-            same ->
-                CompletableFuture.allOf(
-                    groups.get().stream()
-                        .map(group -> group.hold(message, deadline))
-                        .toArray(CompletableFuture<?>[]::new)));
+        .thenCompose(same ->
+            CompletableFuture.allOf(
+                groups.get().stream()
+                    .map(group -> group.hold(message, deadline))
+                    .toArray(CompletableFuture<?>[]::new)));
   }
 
   /* Not after the answer: a group that is away must not keep the others from their renewals. */
@@ -94,21 +93,20 @@ public final class HeldSnapshot {
     }
     renewLater();
     long millis = TimeUnit.NANOSECONDS.toMillis(scheduler.nanos() - opened);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         send(hold.toBuilder().setOpenMillis(millis).build(), scheduler.deadline(RENEWAL_TIMEOUT))
-            .whenComplete(
-                (done, error) -> {
-                  if (isClosed.get()) {
-                    end(); // this renewal may have overtaken the end
-                  } else if (error != null
-                      && CompletionCause.of(error) instanceof ReadTimestampCompactedException why) {
-                    LOG.warn(
-                        "a snapshot was ended after {} s, and its reads will fail: {}",
-                        millis / 1000,
-                        why.getMessage());
-                    close();
-                  }
-                });
+            .whenComplete((done, error) -> {
+              if (isClosed.get()) {
+                end(); // this renewal may have overtaken the end
+              } else if (error != null
+                  && CompletionCause.of(error) instanceof ReadTimestampCompactedException why) {
+                LOG.warn(
+                    "a snapshot was ended after {} s, and its reads will fail: {}",
+                    millis / 1000,
+                    why.getMessage());
+                close();
+              }
+            });
   }
 
   private void close() {
@@ -119,7 +117,6 @@ public final class HeldSnapshot {
 
   /* A replica that misses this lets the hold expire. */
   private void end() {
-    CompletableFuture<?> unused =
-        send(hold.toBuilder().setEnds(true).build(), scheduler.deadline(RENEWAL_TIMEOUT));
+    var _ = send(hold.toBuilder().setEnds(true).build(), scheduler.deadline(RENEWAL_TIMEOUT));
   }
 }

@@ -453,22 +453,17 @@ public final class KvClient implements ReplicatedKv {
   List<KeyValue> getAll(List<byte[]> keys, ReadOptions asked, Deadline deadline) {
     Map<ReadOptions, List<byte[]>> reads = StoreReads.ofKeys(router.storeId(), keys, asked);
     List<KeyValue> found = new ArrayList<>();
-    reads.forEach(
-        (options, own) ->
-            found.addAll(
-                router.read(
-                    options, deadline, routing -> getAll(routing, own, options, deadline))));
+    reads.forEach((options, own) ->
+        found.addAll(
+            router.read(options, deadline, routing -> getAll(routing, own, options, deadline))));
     return reads.size() == 1 ? found : KeyOrder.of(keys, found);
   }
 
   private static List<KeyValue> getAll(
       Routing routing, List<byte[]> keys, ReadOptions options, Deadline deadline) {
     Map<GroupReads, List<byte[]>> groups = new LinkedHashMap<>();
-    keys.forEach(
-        key ->
-            groups
-                .computeIfAbsent(routing.readsOf(key, options), first -> new ArrayList<>())
-                .add(key));
+    keys.forEach(key ->
+        groups.computeIfAbsent(routing.readsOf(key, options), first -> new ArrayList<>()).add(key));
     if (groups.size() == 1) {
       return groups.keySet().iterator().next().getAll(keys, options, deadline);
     }
@@ -477,10 +472,8 @@ public final class KvClient implements ReplicatedKv {
             ? key -> at.timestamp()
             : routing.snapshotOf(keys.stream().map(KeyRange::only).toList(), options, deadline);
     List<KeyValue> found = new ArrayList<>();
-    groups.forEach(
-        (reads, own) ->
-            found.addAll(
-                reads.getAll(own, ReadOptions.at(moment.applyAsLong(own.get(0))), deadline)));
+    groups.forEach((reads, own) ->
+        found.addAll(reads.getAll(own, ReadOptions.at(moment.applyAsLong(own.get(0))), deadline)));
     return KeyOrder.of(keys, found);
   }
 

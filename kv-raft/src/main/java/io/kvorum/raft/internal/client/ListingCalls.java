@@ -105,11 +105,10 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
           confirmed
               .widened()
               .get()
-              .exceptionallyCompose(
-                  error ->
-                      WrongShardException.isReasonOf(error)
-                          ? anew.get()
-                          : CompletableFuture.failedFuture(error)),
+              .exceptionallyCompose(error ->
+                  WrongShardException.isReasonOf(error)
+                      ? anew.get()
+                      : CompletableFuture.failedFuture(error)),
           deadline);
     }
   }

@@ -49,7 +49,7 @@ final class PrefixAudit {
   /** Reports the end of the call, and waits for that while the call has time. */
   void await(@Nullable Commit commit, @Nullable Throwable error) {
     try {
-      Object unused = Waiting.until(deadline, report(commit, error), UnavailableException::new);
+      Object _ = Waiting.until(deadline, report(commit, error), UnavailableException::new);
     } catch (UnavailableException late) {
       // The report goes on. The caller must get the outcome of the delete.
     }

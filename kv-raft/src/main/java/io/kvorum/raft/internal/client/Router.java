@@ -125,7 +125,7 @@ public final class Router implements TimestampSource {
         if (!mayBeOfRoutes(e)) {
           throw e;
         }
-        Object unused =
+        Object _ =
             Waiting.until(
                 deadline,
                 routes.awaitRetry(routing, e, retries, deadline),
@@ -146,13 +146,12 @@ public final class Router implements TimestampSource {
       Deadline deadline, Function<Routing, CompletableFuture<T>> call, int retries) {
     Routing routing = routes.current();
     return call.apply(routing)
-        .exceptionallyCompose(
-            error ->
-                mayBeOfRoutes(error)
-                    ? routes
-                        .awaitRetry(routing, CompletionCause.of(error), retries, deadline)
-                        .thenCompose(due -> callAsync(deadline, call, retries + 1))
-                    : CompletableFuture.failedFuture(error));
+        .exceptionallyCompose(error ->
+            mayBeOfRoutes(error)
+                ? routes
+                    .awaitRetry(routing, CompletionCause.of(error), retries, deadline)
+                    .thenCompose(due -> callAsync(deadline, call, retries + 1))
+                : CompletableFuture.failedFuture(error));
   }
 
   /* Only transactions over several groups lock keys. */
@@ -204,27 +203,22 @@ public final class Router implements TimestampSource {
                 routes.isOutdated(routing)
                     ? CompletableFuture.failedFuture(WrongShardException.forCaller())
                     : countedAsync(routing, read.apply(routing)))
-        .exceptionallyCompose(
-            error ->
-                CompletableFuture.failedFuture(
-                    CompletionCause.of(error) instanceof ReadTimestampCompactedException e
-                        ? forCaller(options, e)
-                        : error));
+        .exceptionallyCompose(error ->
+            CompletableFuture.failedFuture(
+                CompletionCause.of(error) instanceof ReadTimestampCompactedException e
+                    ? forCaller(options, e)
+                    : error));
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> countedAsync(
       Routing used, CompletableFuture<T> read) {
     return read.handle((found, error) -> error == null || isOfState(CompletionCause.of(error)))
-        .thenCompose(
-            showsState ->
-                showsState
-                    ? routes.findOutdatedAfterRead(used)
-                    : CompletableFuture.completedFuture(false))
-        .thenCompose(
-            isOutdated ->
-                isOutdated
-                    ? CompletableFuture.failedFuture(WrongShardException.forCaller())
-                    : read);
+        .thenCompose(showsState ->
+            showsState
+                ? routes.findOutdatedAfterRead(used)
+                : CompletableFuture.completedFuture(false))
+        .thenCompose(isOutdated ->
+            isOutdated ? CompletableFuture.failedFuture(WrongShardException.forCaller()) : read);
   }
 
   private static boolean isOfState(Throwable error) {

@@ -123,9 +123,8 @@ public final class ClusterMonitor implements AdditionalGroups {
         .putGroups(
             Layout.FIRST,
             describe(first).clearVoters().putAllVoters(first.membership().addresses()).build());
-    startFailures.forEach(
-        (name, why) ->
-            status.putGroups(name, ReplicaStatusProto.newBuilder().setFailure(why).build()));
+    startFailures.forEach((name, why) ->
+        status.putGroups(name, ReplicaStatusProto.newBuilder().setFailure(why).build()));
     replicas.additional().forEach((name, hosted) -> status.putGroups(name, describe(hosted)));
   }
 
@@ -183,10 +182,9 @@ public final class ClusterMonitor implements AdditionalGroups {
     knownGroups = known;
     moving =
         catalog.groups().entrySet().stream()
-            .filter(
-                group ->
-                    !group.getValue().containsVoters(context.id())
-                        || group.getValue().getOutgoing().equals(context.id()))
+            .filter(group ->
+                !group.getValue().containsVoters(context.id())
+                    || group.getValue().getOutgoing().equals(context.id()))
             .map(Map.Entry::getKey)
             .collect(Collectors.toSet());
     startFailures
@@ -228,10 +226,9 @@ public final class ClusterMonitor implements AdditionalGroups {
     return CompletableFuture.allOf(
             members.keySet().stream()
                 .filter(node -> !node.equals(context.id()))
-                .map(
-                    node ->
-                        ask(node, members.getOrDefault(node, node), millis)
-                            .thenAccept(answer -> answers.put(node, answer)))
+                .map(node ->
+                    ask(node, members.getOrDefault(node, node), millis)
+                        .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(nothing -> new ClusterView(own.build(), members, catalog, answers));
   }
@@ -242,15 +239,10 @@ public final class ClusterMonitor implements AdditionalGroups {
     Peers peers = first.handle().links();
     return peers
         .call(node, new PeerRequest.AskNodeStatus(), context.scheduler(), millis)
-        .thenCompose(
-            response ->
-                response
-                        .failure()
-                        .filter(NeverSentException.OtherNode.class::isInstance)
-                        .isPresent()
-                    ? peers.call(
-                        address, new PeerRequest.AskNodeStatus(), context.scheduler(), millis)
-                    : CompletableFuture.completedFuture(response));
+        .thenCompose(response ->
+            response.failure().filter(NeverSentException.OtherNode.class::isInstance).isPresent()
+                ? peers.call(address, new PeerRequest.AskNodeStatus(), context.scheduler(), millis)
+                : CompletableFuture.completedFuture(response));
   }
 
   /* A new directory replays the members of long ago; its settings know later ones. */

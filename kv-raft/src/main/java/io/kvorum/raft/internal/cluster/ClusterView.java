@@ -99,14 +99,13 @@ public final class ClusterView {
     for (NodeStatusProto status : statuses.values()) {
       status
           .getGroupsMap()
-          .forEach(
-              (name, replica) -> {
-                if (!name.equals(Layout.FIRST) && replica.getVotersCount() > 0) {
-                  configurations
-                      .computeIfAbsent(name, absent -> new ArrayList<>())
-                      .add(Configuration.of(name, replica));
-                }
-              });
+          .forEach((name, replica) -> {
+            if (!name.equals(Layout.FIRST) && replica.getVotersCount() > 0) {
+              configurations
+                  .computeIfAbsent(name, absent -> new ArrayList<>())
+                  .add(Configuration.of(name, replica));
+            }
+          });
     }
   }
 
@@ -114,13 +113,12 @@ public final class ClusterView {
     try {
       status
           .getGroupsMap()
-          .forEach(
-              (name, replica) -> {
-                if (!name.equals(Layout.FIRST)) {
-                  GroupFolder.checkName(name); // it becomes the name of a directory
-                  replica.getVotersMap().forEach(PeerAddress::of);
-                }
-              });
+          .forEach((name, replica) -> {
+            if (!name.equals(Layout.FIRST)) {
+              GroupFolder.checkName(name); // it becomes the name of a directory
+              replica.getVotersMap().forEach(PeerAddress::of);
+            }
+          });
       return !status.getCluster().isEmpty() && status.getCluster().equals(own.getCluster());
     } catch (InvalidArgumentException e) {
       return false;
@@ -302,16 +300,12 @@ public final class ClusterView {
     return found.stream()
         .filter(each -> each.hasAnyOf(placed))
         .findFirst()
-        .or(
-            () ->
-                found.stream()
-                    .filter(each -> each.members().size() > 1 || !mayBeSilent)
-                    .findFirst())
-        .map(
-            newest ->
-                leader(name, newest.members().keySet())
-                    .map(leader -> Configuration.of(name, replica(leader, name)))
-                    .orElse(newest));
+        .or(() ->
+            found.stream().filter(each -> each.members().size() > 1 || !mayBeSilent).findFirst())
+        .map(newest ->
+            leader(name, newest.members().keySet())
+                .map(leader -> Configuration.of(name, replica(leader, name)))
+                .orElse(newest));
   }
 
   /** The voters of an additional group, as its replicas report them or else as the catalog does. */

@@ -144,12 +144,11 @@ final class FailureHistory {
   private Layout.Faults faults(String name) {
     GroupHistory history = group(name);
     Set<String> failed = new TreeSet<>();
-    history.replicas.forEach(
-        (node, tally) -> {
-          if (tally.hasFailedFor(node.equals(history.incoming) ? shortDelay() : delay)) {
-            failed.add(node);
-          }
-        });
+    history.replicas.forEach((node, tally) -> {
+      if (tally.hasFailedFor(node.equals(history.incoming) ? shortDelay() : delay)) {
+        failed.add(node);
+      }
+    });
     // The deadline doubles, so that a group of any size is copied in the end.
     long share = history.copyNanos >> Math.min(history.lateCopies, MAX_DOUBLINGS);
     boolean isLate =

@@ -71,29 +71,26 @@ public final class LeaderCalls {
     CompletableFuture<Void> end = new CompletableFuture<>();
     CompletableFuture<?>[] asked =
         members.stream()
-            .map(
-                member ->
-                    links
-                        .call(member, request)
-                        .thenAccept(
-                            response -> {
-                              if (response.isAnswered()) {
-                                end.complete(null);
-                              } else {
-                                refusals.put(member, response.why());
-                              }
-                            }))
+            .map(member ->
+                links
+                    .call(member, request)
+                    .thenAccept(response -> {
+                      if (response.isAnswered()) {
+                        end.complete(null);
+                      } else {
+                        refusals.put(member, response.why());
+                      }
+                    }))
             .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         CompletableFuture.allOf(asked)
-            .thenApply(
-                nothing ->
-                    end.completeExceptionally(new UnavailableException(refusals.toString(), null)));
+            .thenApply(nothing ->
+                end.completeExceptionally(new UnavailableException(refusals.toString(), null)));
     return end;
   }
 
   static void await(Deadline deadline, CompletableFuture<Void> work) {
-    Void unused = Waiting.until(deadline, work, UnavailableException::new);
+    Void _ = Waiting.until(deadline, work, UnavailableException::new);
   }
 
   // ---- a node that leaves ----------------------------------------------------------------------
@@ -109,14 +106,13 @@ public final class LeaderCalls {
     List<String> routed = sharding.knownGroups();
     return monitor
         .pollPatiently()
-        .thenCompose(
-            view -> {
-              checkReleasable(view, node, routed);
-              return CompletableFuture.allOf(
-                  view.groupsOf(node).stream()
-                      .map(group -> removeFrom(group, remove))
-                      .toArray(CompletableFuture<?>[]::new));
-            });
+        .thenCompose(view -> {
+          checkReleasable(view, node, routed);
+          return CompletableFuture.allOf(
+              view.groupsOf(node).stream()
+                  .map(group -> removeFrom(group, remove))
+                  .toArray(CompletableFuture<?>[]::new));
+        });
   }
 
   private static void checkReleasable(ClusterView view, String node, List<String> routed) {
@@ -171,15 +167,14 @@ public final class LeaderCalls {
     Set<String> others = new TreeSet<>(group.members().keySet());
     others.remove(remove.id());
     return ask(group.group(), others, remove)
-        .exceptionally(
-            error -> {
-              throw new UnavailableException(
-                  remove.id()
-                      + " is still a member of group "
-                      + group.group()
-                      + ": "
-                      + error.getMessage(),
-                  error);
-            });
+        .exceptionally(error -> {
+          throw new UnavailableException(
+              remove.id()
+                  + " is still a member of group "
+                  + group.group()
+                  + ": "
+                  + error.getMessage(),
+              error);
+        });
   }
 }

@@ -54,7 +54,7 @@ public final class PlacementControl {
     GroupFolder.checkName(name);
     Deadline deadline = context.scheduler().deadline(timeout);
     checkPlaced();
-    Object unused = sharding.placement(deadline); // brings the routes up to date, too
+    var _ = sharding.placement(deadline); // brings the routes up to date, too
     sharding.checkNotRetired(name);
     while (!change(deadline, catalog -> withGroup(catalog, name)).containsGroups(name)) {
       pause(
@@ -117,7 +117,7 @@ public final class PlacementControl {
     Deadline deadline = context.scheduler().deadline(timeout);
     checkPlaced();
     nodes.forEach(allowsUnknown ? PeerAddress::checkId : this::checkNode);
-    PlacementProto unused =
+    PlacementProto _ =
         change(
             deadline,
             catalog -> {
@@ -218,7 +218,7 @@ public final class PlacementControl {
 
   private void change(UnaryOperator<PlacementProto.Builder> edit) {
     checkPlaced();
-    PlacementProto unused =
+    PlacementProto _ =
         change(
             context.scheduler().deadline(context.settings().requestTimeout()),
             catalog -> edit.apply(catalog.content().toBuilder()));

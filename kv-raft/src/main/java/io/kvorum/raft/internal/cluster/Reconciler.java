@@ -241,49 +241,46 @@ public final class Reconciler {
    * writes, and only a leader could tell it. It may still be of a second group, so its data stay.
    */
   private void setAsideAbandoned(HostedReplica hosted) {
-    replicas.runExclusively(
-        () -> {
-          if (!replicas.isClosed() && replicas.additional().containsValue(hosted)) {
-            LOG.warn(
-                "{}: group {} was removed on the other nodes; stopping this node's replica"
-                    + " and moving its directory aside",
-                context.id(),
-                hosted.name());
-            replicas.setAside(hosted.name());
-          }
-        });
+    replicas.runExclusively(() -> {
+      if (!replicas.isClosed() && replicas.additional().containsValue(hosted)) {
+        LOG.warn(
+            "{}: group {} was removed on the other nodes; stopping this node's replica"
+                + " and moving its directory aside",
+            context.id(),
+            hosted.name());
+        replicas.setAside(hosted.name());
+      }
+    });
   }
 
   /* A replica of an older history may have writes that the group has lost, so its data are kept. */
   private void discard(HostedReplica hosted, boolean isOutdated) {
     String name = hosted.name();
-    replicas.runExclusively(
-        () -> {
-          if (replicas.isClosed() || !replicas.additional().containsValue(hosted)) {
-            return;
-          } else if (!sharding.isRetired(name) && isOutdated) {
-            LOG.warn(
-                "{}: this node's replica of group {} is outdated because the group was"
-                    + " recovered or restored; moving the replica's directory aside",
-                context.id(),
-                name);
-            replicas.setAside(name);
-          } else if (new DivergenceNote(GroupFolder.of(context.directory(), name).path())
-              .exists()) {
-            LOG.warn(
-                "{}: this node's replica of group {} has diverged from the other"
-                    + " replicas; moving its directory aside",
-                context.id(),
-                name);
-            replicas.setAside(name);
-          } else {
-            LOG.info(
-                "{}: deleting the local replica of group {}, which is no longer needed",
-                context.id(),
-                name);
-            replicas.delete(name);
-          }
-        });
+    replicas.runExclusively(() -> {
+      if (replicas.isClosed() || !replicas.additional().containsValue(hosted)) {
+        return;
+      } else if (!sharding.isRetired(name) && isOutdated) {
+        LOG.warn(
+            "{}: this node's replica of group {} is outdated because the group was"
+                + " recovered or restored; moving the replica's directory aside",
+            context.id(),
+            name);
+        replicas.setAside(name);
+      } else if (new DivergenceNote(GroupFolder.of(context.directory(), name).path()).exists()) {
+        LOG.warn(
+            "{}: this node's replica of group {} has diverged from the other"
+                + " replicas; moving its directory aside",
+            context.id(),
+            name);
+        replicas.setAside(name);
+      } else {
+        LOG.info(
+            "{}: deleting the local replica of group {}, which is no longer needed",
+            context.id(),
+            name);
+        replicas.delete(name);
+      }
+    });
   }
 
   // ---- this node's replicas, by the catalog of placement ---------------------------------------
@@ -325,7 +322,7 @@ public final class Reconciler {
     if (placed.getFounding()) {
       SortedMap<String, String> voters = new TreeMap<>(placed.getVotersMap());
       voters.put(context.id(), context.settings().self().address());
-      HostedReplica unused =
+      HostedReplica _ =
           replicaCalls.add(
               name,
               voters.entrySet().stream()
@@ -383,7 +380,7 @@ public final class Reconciler {
             name);
       }
     } else {
-      HostedReplica unused = replicas.join(name, view.voters(name));
+      var _ = replicas.join(name, view.voters(name));
     }
   }
 

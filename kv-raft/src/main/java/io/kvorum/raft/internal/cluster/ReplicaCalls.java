@@ -44,16 +44,15 @@ public final class ReplicaCalls {
    */
   public HostedReplica add(String name, String members) {
     Set<String> given = PeerAddress.group(members).keySet();
-    return replicas.exclusively(
-        () -> {
-          checkMayStart(name);
-          Optional<ClusterView.Configuration> existing =
-              replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
-          return existing
-              .filter(group -> !group.members().keySet().equals(given))
-              .map(group -> replicas.join(name, group.members()))
-              .orElseGet(() -> replicas.found(name, members));
-        });
+    return replicas.exclusively(() -> {
+      checkMayStart(name);
+      Optional<ClusterView.Configuration> existing =
+          replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
+      return existing
+          .filter(group -> !group.members().keySet().equals(given))
+          .map(group -> replicas.join(name, group.members()))
+          .orElseGet(() -> replicas.found(name, members));
+    });
   }
 
   /* The group that a new replica with these members belongs to; empty if it may found one. */
@@ -95,20 +94,18 @@ public final class ReplicaCalls {
 
   /** Starts a replica that joins a group of other nodes. */
   public HostedReplica join(String name) {
-    return replicas.exclusively(
-        () -> {
-          checkMayStart(name);
-          // A replica that was added while the group could not be reached does not ask to join.
-          if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
-            List<ClusterView.Configuration> found =
-                Blocking.join(monitor.pollPatiently()).named(name);
-            if (!found.isEmpty() && !found.get(0).has(context.id())) {
-              replicas.unload(name);
-              return replicas.join(name, found.get(0).members());
-            }
-          }
-          return replicas.join(name);
-        });
+    return replicas.exclusively(() -> {
+      checkMayStart(name);
+      // A replica that was added while the group could not be reached does not ask to join.
+      if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
+        List<ClusterView.Configuration> found = Blocking.join(monitor.pollPatiently()).named(name);
+        if (!found.isEmpty() && !found.get(0).has(context.id())) {
+          replicas.unload(name);
+          return replicas.join(name, found.get(0).members());
+        }
+      }
+      return replicas.join(name);
+    });
   }
 
   void checkMayStart(String name) {
@@ -122,28 +119,27 @@ public final class ReplicaCalls {
    * @throws InvalidArgumentException if the routes or the placement need it
    */
   public void remove(String name, boolean deleteData) {
-    replicas.runExclusively(
-        () -> {
-          boolean isMember = !replicas.get(name).isRemoved();
-          if (isMember && sharding.isRouted(name)) {
-            throw new InvalidArgumentException(
-                "group "
-                    + name
-                    + " cannot be removed while it has routes (key ranges assigned to it); move"
-                    + " its keys away and retire it instead");
-          } else if (isMember
-              && context.settings().replicas() > 0
-              && sharding.knownPlacement().wants(name, context.id())) {
-            throw new InvalidArgumentException(
-                "cannot remove the replica, because the cluster has placed group "
-                    + name
-                    + " on this node: drain the node instead");
-          } else if (deleteData) {
-            replicas.delete(name);
-          } else {
-            replicas.stop(name);
-          }
-        });
+    replicas.runExclusively(() -> {
+      boolean isMember = !replicas.get(name).isRemoved();
+      if (isMember && sharding.isRouted(name)) {
+        throw new InvalidArgumentException(
+            "group "
+                + name
+                + " cannot be removed while it has routes (key ranges assigned to it); move"
+                + " its keys away and retire it instead");
+      } else if (isMember
+          && context.settings().replicas() > 0
+          && sharding.knownPlacement().wants(name, context.id())) {
+        throw new InvalidArgumentException(
+            "cannot remove the replica, because the cluster has placed group "
+                + name
+                + " on this node: drain the node instead");
+      } else if (deleteData) {
+        replicas.delete(name);
+      } else {
+        replicas.stop(name);
+      }
+    });
   }
 
   /**

@@ -28,20 +28,18 @@ public record Origin(String caller, @Nullable PeerIdentity peer) {
   public static Origin here() {
     String code =
         StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames
-                        .filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches())
-                        .findFirst()
-                        .map(
-                            frame ->
-                                ", at "
-                                    + frame.getClassName()
-                                    + "."
-                                    + frame.getMethodName()
-                                    + ":"
-                                    + frame.getLineNumber())
-                        .orElse(""));
+            .walk(frames ->
+                frames
+                    .filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches())
+                    .findFirst()
+                    .map(frame ->
+                        ", at "
+                            + frame.getClassName()
+                            + "."
+                            + frame.getMethodName()
+                            + ":"
+                            + frame.getLineNumber())
+                    .orElse(""));
     return new Origin(PROCESS + ", thread " + Thread.currentThread().getName() + code, null);
   }
 }

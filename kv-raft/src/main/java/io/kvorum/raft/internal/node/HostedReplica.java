@@ -63,7 +63,7 @@ public final class HostedReplica {
    * @throws StoreFailedException if the replica could not be started
    */
   public <A extends Replica.Attachment> A attached(Class<A> type) {
-    Replica unused = replica();
+    var _ = replica();
     return type.cast(attached);
   }
 

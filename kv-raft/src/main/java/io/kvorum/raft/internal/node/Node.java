@@ -62,7 +62,7 @@ public final class Node<E extends NodeExtension> {
             new FirstOwner(),
             new GroupLevel.Limit.Hold(context.settings().allowedLevel()),
             opened);
-    AutoCloseable unused = opened.add(this::finishCallbacks);
+    AutoCloseable _ = opened.add(this::finishCallbacks);
     this.replicas =
         new Replicas(
             context, replica, AdditionalOwner::new, additional -> extension().attach(additional));
@@ -74,18 +74,17 @@ public final class Node<E extends NodeExtension> {
             : Optional.empty();
     this.callbacks =
         Optional.ofNullable(context.settings().listener())
-            .map(
-                listener ->
-                    opened.add(
-                        new Callbacks(
-                            context.id(),
-                            listener,
-                            replica.server()::leader,
-                            context.reserve(),
-                            replica.state().lifecycle()::failure,
-                            this::failures,
-                            this::leaders,
-                            context.scheduler())));
+            .map(listener ->
+                opened.add(
+                    new Callbacks(
+                        context.id(),
+                        listener,
+                        replica.server()::leader,
+                        context.reserve(),
+                        replica.state().lifecycle()::failure,
+                        this::failures,
+                        this::leaders,
+                        context.scheduler())));
   }
 
   /** Starts the replicas in the directory, and the background work; once. */
@@ -141,7 +140,7 @@ public final class Node<E extends NodeExtension> {
 
   /** Closes everything; once, in a thread that is never interrupted. */
   void close() {
-    boolean unused = lifecycle().close();
+    var _ = lifecycle().close();
     watchdog.close();
     callbacks.ifPresent(Callbacks::close); // the owner knows what happens now
     seeds.ifPresent(SeedDiscovery::close);
@@ -212,7 +211,7 @@ public final class Node<E extends NodeExtension> {
     /* The steps that need the least memory come first. */
     @Override
     public void stop(StoreFailedException reason) {
-      boolean unused = lifecycle().fail(reason);
+      var _ = lifecycle().fail(reason);
       List<Replica> all = additional();
       all.add(0, replicas.first());
       all.forEach(replica -> replica.state().lifecycle().fail(reason));

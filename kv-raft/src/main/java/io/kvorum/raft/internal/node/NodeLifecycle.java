@@ -71,7 +71,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     NodeLifecycle<E> lifecycle =
         new NodeLifecycle<>(open(plan.settings(), extend), settings.node().scheduler());
     Closer running = new Closer();
-    AutoCloseable unused = running.add(lifecycle);
+    var _ = running.add(lifecycle);
     try {
       if (plan.grows()) {
         DefaultId.checkAfterStart(settings);
@@ -176,7 +176,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       throw new KvException("replica " + id + " did not close within " + CLOSE_SECONDS + " s");
     }
     if (isFirst && closed.isCompletedExceptionally()) {
-      var unused = Waiting.until(scheduler.passed(), closed, KvException::new);
+      var _ = Waiting.until(scheduler.passed(), closed, KvException::new);
     }
   }
 
@@ -192,6 +192,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static RuntimeException explained(GroupSettings settings, Throwable failure) {
     for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {
       if (t instanceof KvException known) {

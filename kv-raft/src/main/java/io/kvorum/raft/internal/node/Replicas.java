@@ -104,15 +104,14 @@ public final class Replicas {
    */
   public HostedReplica get(String name) {
     return find(name)
-        .orElseThrow(
-            () ->
-                new UnknownGroupException(
-                    "replica "
-                        + context.id()
-                        + " hosts no group "
-                        + name
-                        + "; its additional groups are "
-                        + additional.keySet()));
+        .orElseThrow(() ->
+            new UnknownGroupException(
+                "replica "
+                    + context.id()
+                    + " hosts no group "
+                    + name
+                    + "; its additional groups are "
+                    + additional.keySet()));
   }
 
   /** The replica of an additional group; empty if there is none, or it has failed. */
@@ -144,23 +143,21 @@ public final class Replicas {
 
   /** As {@link #exclusively}, without a result. */
   public void runExclusively(Runnable work) {
-    boolean unused =
-        exclusively(
-            () -> {
-              work.run();
-              return true;
-            });
+    boolean _ =
+        exclusively(() -> {
+          work.run();
+          return true;
+        });
   }
 
   private <T> T change(String name, FolderWork<T> work) {
-    return exclusively(
-        () -> {
-          try {
-            return work.run(GroupFolder.of(context.directory(), name));
-          } catch (IOException e) {
-            throw unusable(name, e);
-          }
-        });
+    return exclusively(() -> {
+      try {
+        return work.run(GroupFolder.of(context.directory(), name));
+      } catch (IOException e) {
+        throw unusable(name, e);
+      }
+    });
   }
 
   /**
@@ -273,21 +270,20 @@ public final class Replicas {
    */
   public void takeUp(String name, Map<String, String> members) {
     GroupFolder folder = GroupFolder.of(context.directory(), name);
-    runExclusively(
-        () -> {
-          try {
-            if (!closed && !additional.containsKey(name) && !folder.wasUsed()) {
-              LOG.info(
-                  "{}: creating a local replica of group {}, because this node is a member and"
-                      + " has no replica yet",
-                  context.id(),
-                  name);
-              HostedReplica unused = join(name, members);
-            }
-          } catch (IOException | RuntimeException e) {
-            additional.put(name, notStarted(folder, e));
-          }
-        });
+    runExclusively(() -> {
+      try {
+        if (!closed && !additional.containsKey(name) && !folder.wasUsed()) {
+          LOG.info(
+              "{}: creating a local replica of group {}, because this node is a member and"
+                  + " has no replica yet",
+              context.id(),
+              name);
+          var _ = join(name, members);
+        }
+      } catch (IOException | RuntimeException e) {
+        additional.put(name, notStarted(folder, e));
+      }
+    });
   }
 
   /** Ends a replica, which then does not start with the node. Its data stay. */
@@ -307,39 +303,36 @@ public final class Replicas {
 
   /** Ends a replica that the caller starts anew or deletes. Its folder stays as it is. */
   public void unload(String name) {
-    runExclusively(
-        () -> {
-          get(name).close();
-          additional.remove(name);
-        });
+    runExclusively(() -> {
+      get(name).close();
+      additional.remove(name);
+    });
   }
 
   /** As {@link #unload(String)}; false, and without effect, if this replica has ended already. */
   public boolean unload(HostedReplica replica) {
-    return exclusively(
-        () -> {
-          boolean isCurrent = !closed && additional.containsValue(replica);
-          if (isCurrent) {
-            unload(replica.name());
-          }
-          return isCurrent;
-        });
+    return exclusively(() -> {
+      boolean isCurrent = !closed && additional.containsValue(replica);
+      if (isCurrent) {
+        unload(replica.name());
+      }
+      return isCurrent;
+    });
   }
 
   /** Deletes the data of an unloaded replica; false if the group was started here again. */
   public boolean deleteUnloaded(String name) {
-    return exclusively(
-        () -> {
-          boolean isUnloaded = !additional.containsKey(name);
-          if (isUnloaded) {
-            delete(name);
-          }
-          return isUnloaded;
-        });
+    return exclusively(() -> {
+      boolean isUnloaded = !additional.containsKey(name);
+      if (isUnloaded) {
+        delete(name);
+      }
+      return isUnloaded;
+    });
   }
 
   private void end(String name, FolderStep then) {
-    boolean unused =
+    boolean _ =
         change(
             name,
             folder -> {

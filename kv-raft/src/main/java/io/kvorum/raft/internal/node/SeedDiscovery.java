@@ -88,7 +88,7 @@ final class SeedDiscovery implements AutoCloseable {
   void start() {
     rounds.start();
     scheduler.later(TimeUnit.SECONDS.toNanos(FIRST_ROUND_SECONDS), () -> firstRound.complete(null));
-    boolean unused = Waiting.untilDone(firstRound, ANSWER_SECONDS, scheduler);
+    var _ = Waiting.untilDone(firstRound, ANSWER_SECONDS, scheduler);
   }
 
   /** Why the seeds keep the node from being ready; empty if they do not. */
@@ -145,7 +145,7 @@ final class SeedDiscovery implements AutoCloseable {
     CompletableFuture<?>[] visits =
         seeds.stream().map(this::visitSeed).toArray(CompletableFuture<?>[]::new);
     for (CompletableFuture<?> visit : visits) { // a silent seed must not hold up the start
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           visit.thenApply(ended -> histories.areMostOwn(seeds.size()) && firstRound.complete(null));
     }
     Blocking.join(CompletableFuture.allOf(visits)); // each is bounded
@@ -173,18 +173,17 @@ final class SeedDiscovery implements AutoCloseable {
     }
     return lookup
         .ask(seed)
-        .thenAccept(
-            response -> {
-              SeedHistories.Answer answer = judge(response);
-              histories.heard(seed, answer);
-              if (answer == SeedHistories.Answer.OWN) {
-                PeerAnswer.Members reply = response.answer().orElseThrow();
-                meet(seed, reply);
-                visitMoved(reply);
-              } else if (answer == SeedHistories.Answer.NONE && histories.objection().isEmpty()) {
-                first.admission().announceAt(seed, this::ask);
-              }
-            });
+        .thenAccept(response -> {
+          SeedHistories.Answer answer = judge(response);
+          histories.heard(seed, answer);
+          if (answer == SeedHistories.Answer.OWN) {
+            PeerAnswer.Members reply = response.answer().orElseThrow();
+            meet(seed, reply);
+            visitMoved(reply);
+          } else if (answer == SeedHistories.Answer.NONE && histories.objection().isEmpty()) {
+            first.admission().announceAt(seed, this::ask);
+          }
+        });
   }
 
   private SeedHistories.Answer judge(Response<PeerAnswer.Members> response) {
@@ -208,7 +207,7 @@ final class SeedDiscovery implements AutoCloseable {
   private void visitMoved(PeerAnswer.Members reply) {
     for (GroupMember member : reply.members().values()) {
       if (hasMoved(member) && !member.id().equals(reply.self()) && visited.add(member.address())) {
-        CompletableFuture<?> unused = // the next round asks again
+        CompletableFuture<?> _ = // the next round asks again
             lookup
                 .find(handle.server().group(), member.address())
                 .thenAccept(found -> found.ifPresent(there -> meet(member.address(), there)));

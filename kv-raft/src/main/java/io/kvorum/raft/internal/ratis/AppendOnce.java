@@ -49,11 +49,10 @@ final class AppendOnce {
   /** To be called once the log is open. */
   void watchWriter() {
     RatisInternals.writerOf(division.getRaftLog())
-        .ifPresent(
-            writer -> {
-              writer.beforeQueuingEntry(this::queue);
-              seesQueue = true;
-            });
+        .ifPresent(writer -> {
+          writer.beforeQueuingEntry(this::queue);
+          seesQueue = true;
+        });
   }
 
   /** Runs one membership change at a time, during which {@link #admitChange} closes the gate. */
@@ -70,12 +69,11 @@ final class AppendOnce {
     }
     return change
         .get()
-        .whenComplete(
-            (result, failure) -> {
-              if (failure == null || !(CompletionCause.of(failure) instanceof Error)) {
-                endChange();
-              }
-            });
+        .whenComplete((result, failure) -> {
+          if (failure == null || !(CompletionCause.of(failure) instanceof Error)) {
+            endChange();
+          }
+        });
   }
 
   private synchronized void endChange() {

@@ -201,7 +201,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   private void arrived(AppendEntriesReplyProto answer) {
     follower.updateLastRpcResponseTime();
     if (answer.getResult() == AppendResult.SUCCESS) {
-      boolean unused = follower.updateCommitIndex(answer.getFollowerCommit());
+      var _ = follower.updateCommitIndex(answer.getFollowerCommit());
       matched(answer.getMatchIndex());
     }
   }
@@ -209,7 +209,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   @Override
   public void matched(long index) {
     boolean raisesLimit = shared.followers().limit(group).confirmed(leaderTerm, id(), index);
-    long unused = confirmed.accumulateAndGet(index, Math::max);
+    long _ = confirmed.accumulateAndGet(index, Math::max);
     if (raisesLimit) {
       shared.followers().countMatches(group);
     } else {
@@ -324,7 +324,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
       if (cause instanceof RaftLogIOException) {
         unreadable = follower.getNextIndex();
         if (machine.checkpointer().begin().getIndex() < unreadable) {
-          boolean unused = machine.checkpointer().takeEarly(); // to be sent in place of the entries
+          var _ = machine.checkpointer().takeEarly(); // to be sent in place of the entries
         }
       }
       sendAgain(Ticker.SYSTEM.nanos());
@@ -423,7 +423,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
       long call = answer.getServerReply().getCallId();
       if (answer.getResult() == AppendResult.NOT_LEADER) {
         // The term of a newcomer does not end this leadership.
-        boolean unused = onFollowerTerm(answer.getTerm());
+        var _ = onFollowerTerm(answer.getTerm());
         sendAgain(now);
       } else if (answer.getResult() != AppendResult.SUCCESS) {
         replication.refused(call, answer.getNextIndex(), answer.getFollowerCommit());

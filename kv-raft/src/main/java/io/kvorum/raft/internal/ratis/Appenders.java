@@ -39,7 +39,7 @@ public final class Appenders implements RpcType {
 
     /** For the server that is built with these parameters. */
     void putInto(Parameters parameters) {
-      Shared unused = parameters.put(SHARED, this, Shared.class);
+      var _ = parameters.put(SHARED, this, Shared.class);
     }
   }
 

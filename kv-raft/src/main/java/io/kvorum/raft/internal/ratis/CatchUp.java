@@ -152,7 +152,7 @@ final class CatchUp implements AutoCloseable {
       }
       case NOT_LEADER -> {
         giveUp("the follower knows of a newer leader", null);
-        boolean unused = appender.onFollowerTerm(answer.getTerm());
+        var _ = appender.onFollowerTerm(answer.getTerm());
       }
       default -> giveUp("the follower answered " + answer.getResult(), null);
     }
@@ -200,7 +200,7 @@ final class CatchUp implements AutoCloseable {
                     .newInstallSnapshotRequests(UUID.randomUUID().toString(), newest.snapshot())
                     .iterator(),
                 newest.sentFiles()));
-    var unused = copy.end().whenComplete((answer, e) -> appender.notifyLogAppender());
+    var _ = copy.end().whenComplete((answer, e) -> appender.notifyLogAppender());
   }
 
   private static long millisSince(long begin) {

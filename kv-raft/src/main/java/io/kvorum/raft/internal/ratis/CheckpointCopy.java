@@ -114,6 +114,6 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
   @Override
   public void close() {
     boolean hasEnded = end.isDone() && !end.isCompletedExceptionally();
-    ManagedChannel unused = hasEnded ? channel.shutdown() : channel.shutdownNow();
+    var _ = hasEnded ? channel.shutdown() : channel.shutdownNow();
   }
 }

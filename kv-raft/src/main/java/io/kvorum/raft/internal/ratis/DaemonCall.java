@@ -36,11 +36,10 @@ final class DaemonCall {
         });
     return begun
         .thenCompose(answer -> answer)
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure != null && CompletionCause.of(failure) instanceof Error error) {
-                broken.accept(error);
-              }
-            });
+        .whenComplete((reply, failure) -> {
+          if (failure != null && CompletionCause.of(failure) instanceof Error error) {
+            broken.accept(error);
+          }
+        });
   }
 }

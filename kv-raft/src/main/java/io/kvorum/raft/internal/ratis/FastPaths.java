@@ -116,16 +116,15 @@ final class FastPaths {
    */
   static void answerAtOnce(ThreadPoolExecutor pool) {
     ThreadFactory threads = pool.getThreadFactory();
-    pool.setRejectedExecutionHandler(
-        (task, same) -> {
-          if (task.getClass().getName().endsWith("$UniWhenComplete")) {
-            task.run();
-          } else if (pool.isShutdown()) {
-            throw new RejectedExecutionException("the server has closed");
-          } else {
-            threads.newThread(task).start();
-          }
-        });
+    pool.setRejectedExecutionHandler((task, same) -> {
+      if (task.getClass().getName().endsWith("$UniWhenComplete")) {
+        task.run();
+      } else if (pool.isShutdown()) {
+        throw new RejectedExecutionException("the server has closed");
+      } else {
+        threads.newThread(task).start();
+      }
+    });
     pool.setThreadFactory(task -> null);
     pool.setKeepAliveTime(1, TimeUnit.NANOSECONDS); // for threads that it has already
   }

@@ -132,9 +132,8 @@ public final class Followers {
   Map<String, List<Follower>> byReplica() {
     Map<String, List<Follower>> byReplica = new HashMap<>();
     for (Map<String, Follower> ofGroup : followers.values()) {
-      ofGroup.forEach(
-          (id, follower) ->
-              byReplica.computeIfAbsent(id, first -> new ArrayList<>()).add(follower));
+      ofGroup.forEach((id, follower) ->
+          byReplica.computeIfAbsent(id, first -> new ArrayList<>()).add(follower));
     }
     return byReplica;
   }

@@ -115,16 +115,14 @@ public final class Heartbeats implements AutoCloseable {
     unanswered.add(replica);
     scheduler.watch(
         call.whenComplete((response, failure) -> unanswered.remove(replica))
-            .thenAccept(
-                response -> {
-                  List<ByteString> replies =
-                      response.answer().map(PeerAnswer.Heartbeats::replies).orElse(List.of());
-                  for (int i = 0; i < idle.size(); i++) {
-                    answered(
-                        idle.get(i),
-                        replies.size() == idle.size() ? replies.get(i) : ByteString.EMPTY);
-                  }
-                }));
+            .thenAccept(response -> {
+              List<ByteString> replies =
+                  response.answer().map(PeerAnswer.Heartbeats::replies).orElse(List.of());
+              for (int i = 0; i < idle.size(); i++) {
+                answered(
+                    idle.get(i), replies.size() == idle.size() ? replies.get(i) : ByteString.EMPTY);
+              }
+            }));
   }
 
   /* A group may lose its leadership, or close, while it is asked. */

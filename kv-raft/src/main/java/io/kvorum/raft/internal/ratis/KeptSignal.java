@@ -34,6 +34,6 @@ final class KeptSignal extends AwaitForSignal {
 
   @Override
   public void signal() {
-    boolean unused = kept.offer(true);
+    var _ = kept.offer(true);
   }
 }

@@ -85,7 +85,7 @@ final class NetworkErrors extends ServerTransportFilter implements ServerInterce
   }
 
   private void probe(EventExecutor loop) {
-    AtomicInteger polls = silentPolls.computeIfAbsent(loop, unused -> new AtomicInteger());
+    AtomicInteger polls = silentPolls.computeIfAbsent(loop, _ -> new AtomicInteger());
     if (polls.get() < MAX_SILENT_POLLS) {
       polls.incrementAndGet();
       loop.execute(() -> polls.set(0));

@@ -82,7 +82,7 @@ final class PortProbe {
       isConnected = true;
       socket.shutdownOutput();
       socket.setSoTimeout(timeoutMillis);
-      int unused = socket.getInputStream().read();
+      var _ = socket.getInputStream().read();
       return false;
     } catch (ConnectException closed) {
       return true;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.Keepalive;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -10,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -41,7 +39,7 @@ final class RaftConnections {
 
   private final String self;
   private final Dialling dialling;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private final Map<String, String> named = new HashMap<>(); // addresses, as the log has them
@@ -72,7 +70,7 @@ final class RaftConnections {
    */
   void named(String replica, String address, boolean isCurrent) {
     String before;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       reached.putIfAbsent(replica, address);
       before = named.put(replica, address);
     }
@@ -83,7 +81,7 @@ final class RaftConnections {
 
   /** Connects to a replica at this address from now on, regardless of the settings and the log. */
   void follow(String replica, String address) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (address.equals(reached.put(replica, address))) {
         return;
       }
@@ -96,14 +94,14 @@ final class RaftConnections {
    * neither has named it.
    */
   @Nullable String address(String replica) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return reached.get(replica);
     }
   }
 
   /** The shared connection to a replica. Its user moves to the next one once it is shut down. */
   ManagedChannel to(String replica, Use use) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return channels.computeIfAbsent(
           new Line(replica, use, 0), line -> dial(replica, MAX_ANSWER_BYTES));
     }
@@ -114,13 +112,13 @@ final class RaftConnections {
     for (Use use : List.of(Use.ENTRIES, Use.HEARTBEATS)) {
       ManagedChannel channel = to(replica, use);
       channel.resetConnectBackoff();
-      CompletableFuture<Boolean> unused = Keepalive.ping(channel, CallOptions.DEFAULT);
+      var _ = Keepalive.ping(channel, CallOptions.DEFAULT);
     }
   }
 
   /** A connection for one copy of a checkpoint; the caller shuts it down. */
   ManagedChannel forCopy(String replica) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       channels.values().removeIf(ManagedChannel::isShutdown);
       int number = 0;
       while (channels.containsKey(new Line(replica, Use.COPY, number))) {
@@ -133,7 +131,7 @@ final class RaftConnections {
   }
 
   private ManagedChannel dial(String replica, int longestAnswer) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       String address = Objects.requireNonNull(reached.get(replica), replica);
       ManagedChannel channel = GrpcNetwork.channel(address, longestAnswer, dialling.to(address));
       return closed ? channel.shutdownNow() : channel;
@@ -148,7 +146,7 @@ final class RaftConnections {
   /* Not under the lock: the listeners of the streams run. */
   private void end(Predicate<Line> chosen, Consumer<ManagedChannel> shutdown) {
     List<ManagedChannel> ended;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       ended = channels.keySet().stream().filter(chosen).map(channels::get).toList();
       channels.keySet().removeIf(chosen);
     }
@@ -164,31 +162,28 @@ final class RaftConnections {
     end(line -> !peers.contains(line.peer()) && line.isShared(), ManagedChannel::shutdown);
     keepalives.keySet().removeIf(line -> !peers.contains(line.peer()));
     Map<Line, ManagedChannel> open;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       channels.values().removeIf(ManagedChannel::isShutdown);
       open = Map.copyOf(channels);
     }
-    open.forEach(
-        (line, channel) -> {
-          if (keepalives
-              .computeIfAbsent(line, first -> new Keepalive(() -> dial(line.peer(), 0)))
-              .findsDead(channel)) {
-            LOG.info("{}: replacing a dead connection to {}", self, line.peer());
-            // What has cut one of the shared connections has most likely cut the other.
-            end(
-                other ->
-                    other.equals(line)
-                        || (other.peer().equals(line.peer())
-                            && other.isShared()
-                            && line.isShared()),
-                ManagedChannel::shutdownNow);
-          }
-        });
+    open.forEach((line, channel) -> {
+      if (keepalives
+          .computeIfAbsent(line, first -> new Keepalive(() -> dial(line.peer(), 0)))
+          .findsDead(channel)) {
+        LOG.info("{}: replacing a dead connection to {}", self, line.peer());
+        // What has cut one of the shared connections has most likely cut the other.
+        end(
+            other ->
+                other.equals(line)
+                    || (other.peer().equals(line.peer()) && other.isShared() && line.isShared()),
+            ManagedChannel::shutdownNow);
+      }
+    });
   }
 
   /** Ends all connections, and the streams on them. */
   void close() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       closed = true;
     }
     end(line -> true, ManagedChannel::shutdownNow);

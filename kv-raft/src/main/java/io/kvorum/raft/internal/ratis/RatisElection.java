@@ -115,7 +115,7 @@ final class RatisElection {
     isHeld = hold;
     Object timer = follower.get();
     if (timer != null) {
-      int unused = appendsOf(timer).updateAndGet(count -> hold ? count | HOLD : count & ~HOLD);
+      int _ = appendsOf(timer).updateAndGet(count -> hold ? count | HOLD : count & ~HOLD);
     }
   }
 
@@ -149,12 +149,11 @@ final class RatisElection {
    * refuses all writes until the leader changes. Any thread.
    */
   void forgetFailedTransfer() {
-    var unused =
-        transfer.updateAndGet(
-            pending ->
-                pending != null && ((Future<?>) read(replyOfTransfer, pending)).isDone()
-                    ? null
-                    : pending);
+    var _ =
+        transfer.updateAndGet(pending ->
+            pending != null && ((Future<?>) read(replyOfTransfer, pending)).isDone()
+                ? null
+                : pending);
   }
 
   // ---- role, term and vote -------------------------------------------------------------------
@@ -168,6 +167,7 @@ final class RatisElection {
    * Runs while nothing else changes role, term or vote. The monitor of the server is not enough: a
    * candidate raises and writes its term under a lock of its election alone.
    */
+  @SuppressWarnings("ReferenceEquality")
   <T> T exclusively(Change<T> change) throws IOException {
     while (true) {
       Object candidacy = noteCandidacy();

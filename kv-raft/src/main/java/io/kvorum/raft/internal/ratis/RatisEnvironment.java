@@ -101,7 +101,7 @@ public final class RatisEnvironment implements Environment {
   @Override
   public Listening listen(GroupSettings settings, PeerContacts calls, RpcServer.Handler requests) {
     PeerAddress bound = settings.node().bound();
-    int unused = ListenAddress.probe(bound);
+    var _ = ListenAddress.probe(bound);
     int longest = settings.messageBytes();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(bound.host(), bound.port()))
@@ -135,7 +135,7 @@ public final class RatisEnvironment implements Environment {
   private static void close(Server server) {
     try {
       // A port that is still open after this fails the start as an address in use.
-      boolean unused = server.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+      var _ = server.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

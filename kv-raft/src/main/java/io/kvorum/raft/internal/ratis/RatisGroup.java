@@ -252,7 +252,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
 
   @Override
   public void commit(long index) {
-    boolean unused = division.getRaftLog().updateCommitIndex(index, term(), false);
+    var _ = division.getRaftLog().updateCommitIndex(index, term(), false);
     Optional.ofNullable(shortcuts).ifPresent(FastPaths::wakeUpdater);
   }
 
@@ -422,13 +422,12 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
 
   private static List<RaftPeer> peers(Map<String, String> addresses, RaftPeerRole role) {
     return addresses.entrySet().stream()
-        .map(
-            m ->
-                RaftPeer.newBuilder()
-                    .setId(m.getKey())
-                    .setAddress(m.getValue())
-                    .setStartupRole(role)
-                    .build())
+        .map(m ->
+            RaftPeer.newBuilder()
+                .setId(m.getKey())
+                .setAddress(m.getValue())
+                .setStartupRole(role)
+                .build())
         .toList();
   }
 
@@ -468,12 +467,11 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   @Override
   public Set<String> silentSince(long millis) {
     return voters().current().stream()
-        .filter(
-            voter ->
-                followers
-                    .find(group(), voter)
-                    .filter(found -> found.silentMillis() > millis)
-                    .isPresent())
+        .filter(voter ->
+            followers
+                .find(group(), voter)
+                .filter(found -> found.silentMillis() > millis)
+                .isPresent())
         .collect(Collectors.toSet());
   }
 
@@ -540,15 +538,14 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
         new TransferLeadershipRequest(
             client, self, group, CallId.getAndIncrement(), RaftPeerId.valueOf(peer), timeoutMillis);
     return DaemonCall.of(() -> server.transferLeadershipAsync(request), failed)
-        .handle(
-            (reply, error) -> {
-              Throwable cause = failure(reply, error);
-              if (cause != null) {
-                election.forgetFailedTransfer();
-                throw new UnavailableException(String.valueOf(cause), cause);
-              }
-              return null;
-            });
+        .handle((reply, error) -> {
+          Throwable cause = failure(reply, error);
+          if (cause != null) {
+            election.forgetFailedTransfer();
+            throw new UnavailableException(String.valueOf(cause), cause);
+          }
+          return null;
+        });
   }
 
   @Override

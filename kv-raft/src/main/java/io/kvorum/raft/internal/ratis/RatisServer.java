@@ -135,8 +135,7 @@ final class RatisServer implements Environment.Raft {
 
   private Built build(RaftGroup members, RaftProperties settings, HostedGroup first)
       throws IOException {
-    int unused =
-        ListenAddress.probe(node.settings().bound()); // Ratis says only that it could not start
+    var _ = ListenAddress.probe(node.settings().bound()); // Ratis says only that it could not start
     Parameters parameters = new Parameters();
     new Appenders.Shared(inbox.gates(), connections, followers, threads, node.scheduler())
         .putInto(parameters);
@@ -242,7 +241,7 @@ final class RatisServer implements Environment.Raft {
     hosted.remove(group);
     caches.remove(group);
     appends.remove(id);
-    RaftClientReply unused =
+    var _ =
         server()
             .groupManagement(
                 GroupManagementRequest.newRemove(

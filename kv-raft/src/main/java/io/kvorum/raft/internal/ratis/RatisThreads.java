@@ -76,10 +76,7 @@ final class RatisThreads {
     return division.getInfo().isAlive() ? missing : null; // last: a close ends them all
   }
 
-  /*
-   * Whether such a thread runs; it reports its own end from now on. A ThreadGroup of ours would cover
-   * its first second too, but JDK 17 would keep the group, and the application's class loader.
-   */
+  /* Whether such a thread runs; it reports its own end from now on. */
   private boolean watch(String name) {
     ThreadGroup group = division.getThreadGroup();
     Thread[] threads = new Thread[2 * group.activeCount() + 1];

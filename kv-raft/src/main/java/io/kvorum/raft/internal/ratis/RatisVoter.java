@@ -102,7 +102,7 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
   /* Ratis fsyncs the file and renames it, and then holds the written values in memory. */
   @Override
   public void syncTermAndVote() throws IOException {
-    Object unused = election.noteCandidacy(); // each request of a candidate comes by here
+    var _ = election.noteCandidacy(); // each request of a candidate comes by here
     if (stored().equals(durable)) {
       return;
     }
@@ -126,7 +126,7 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
     }
     // The appenders must end before the log is cut. Not under the monitor, which they may wait for.
     CompletableFuture<?> appenders = election.exclusively(() -> becomeFollower(term));
-    var unused = Blocking.join(appenders);
+    var _ = Blocking.join(appenders);
   }
 
   /* Returns the end of this replica's appenders, if the replica has led. */
@@ -162,7 +162,7 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
     if (decision.entersTerm()) {
       RaftPeerId candidate = RaftPeerId.valueOf(request.candidate());
       // An election of its own may need a timeout to end. The answer does not wait for that.
-      var unused = election.follow(request.term(), true, "candidate " + candidate);
+      var _ = election.follow(request.term(), true, "candidate " + candidate);
       if (decision.grants()) {
         election.grantVote(candidate);
       }

@@ -134,13 +134,12 @@ public final class CallThreads implements UserCode {
           scheduler.after(
               deadline.remainingNanos(),
               () -> scheduler.start("kvorum-" + node + "-late-callback", once));
-      runForUser(
-          () -> {
-            if (late != null) {
-              late.cancel(false);
-            }
-            once.run();
-          });
+      runForUser(() -> {
+        if (late != null) {
+          late.cancel(false);
+        }
+        once.run();
+      });
     };
   }
 
@@ -157,6 +156,7 @@ public final class CallThreads implements UserCode {
   }
 
   /** The future for the caller, whose dependents run on threads for user code. */
+  @SuppressWarnings("ReferenceEquality")
   public <T extends @Nullable Object> CompletableFuture<T> handOver(CompletableFuture<T> answer) {
     ClassLoader loader = Daemons.taskLoader(scheduler.classLoader());
     return AsyncCall.of(
@@ -196,13 +196,12 @@ public final class CallThreads implements UserCode {
             deadline.remainingNanos(),
             () -> turn.completeExceptionally(new UnavailableException(whyNotBegun(), null)));
     try {
-      users.execute(
-          () -> {
-            if (late != null) {
-              late.cancel(false);
-            }
-            turn.complete(null);
-          });
+      users.execute(() -> {
+        if (late != null) {
+          late.cancel(false);
+        }
+        turn.complete(null);
+      });
     } catch (RejectedExecutionException e) {
       turn.completeExceptionally(Lifecycle.closed(node));
     }

@@ -27,19 +27,15 @@ public final class CallerThread implements UserCode {
   public <T extends @Nullable Object> CompletableFuture<T> run(
       Supplier<CompletableFuture<T>> code, Deadline deadline) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    steps.add(
-        () -> {
-          CompletableFuture<T> unused =
-              code.get() // its exception reaches the caller unchanged
-                  .whenComplete(
-                      (value, error) -> {
-                        boolean first =
-                            error == null
-                                ? result.complete(value)
-                                : result.completeExceptionally(error);
-                        assert first;
-                      });
-        });
+    steps.add(() -> {
+      CompletableFuture<T> _ =
+          code.get() // its exception reaches the caller unchanged
+              .whenComplete((value, error) -> {
+                boolean first =
+                    error == null ? result.complete(value) : result.completeExceptionally(error);
+                assert first;
+              });
+    });
     return result;
   }
 
@@ -56,7 +52,7 @@ public final class CallerThread implements UserCode {
       CompletableFuture<T> call,
       Deadline deadline,
       BiFunction<String, @Nullable Throwable, KvException> late) {
-    CompletableFuture<T> unused = call.whenComplete((value, error) -> steps.add(() -> {}));
+    CompletableFuture<T> _ = call.whenComplete((value, error) -> steps.add(() -> {}));
     while (!call.isDone()) {
       try {
         Runnable step =

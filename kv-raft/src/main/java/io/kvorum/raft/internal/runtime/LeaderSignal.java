@@ -67,7 +67,7 @@ public final class LeaderSignal {
   /** The same as a future, which also completes if the scheduler closes. */
   public CompletableFuture<Boolean> next(long seen, long nanos) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    boolean unused = await(seen, nanos, () -> ended.complete(true));
+    boolean _ = await(seen, nanos, () -> ended.complete(true));
     return scheduler.completeOnTimeout(ended, true, nanos, TimeUnit.NANOSECONDS);
   }
 

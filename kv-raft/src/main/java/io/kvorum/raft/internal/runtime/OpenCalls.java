@@ -59,6 +59,7 @@ public final class OpenCalls<T extends OpenCalls.Call> {
   }
 
   /** Removes a call, if it is still here. */
+  @SuppressWarnings("ReferenceEquality")
   public synchronized void remove(T call) {
     if (call.previous != null) {
       call.previous.next = call.next;

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
-import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.ThreadPool;
 import java.util.UUID;
@@ -269,12 +268,9 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return Thread.currentThread() instanceof FastThreadLocalThread;
   }
 
-  /**
-   * Runs a task that may wait for a disk, or inside a monitor of Ratis: in this thread, unless it
-   * is an event loop or a virtual thread.
-   */
+  /** Runs a task that may wait for a disk: in this thread, unless it is an event loop. */
   public void offEventLoop(Runnable task) {
-    if (isOnEventLoop() || Blocking.isVirtual()) {
+    if (isOnEventLoop()) {
       try {
         upkeep.execute(task);
         return;
@@ -287,7 +283,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
 
   /** Runs a task once the time has passed, unless this scheduler is closed before. */
   public void later(long nanos, Runnable task) {
-    Future<?> unused = after(nanos, task);
+    var _ = after(nanos, task);
   }
 
   /**
@@ -332,13 +328,12 @@ public final class Scheduler implements Ticker, AutoCloseable {
 
   /** Logs the failure of background work that nothing waits for, if it fails. */
   public void watch(CompletableFuture<?> work) {
-    CompletableFuture<?> unused =
-        work.whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                report(CompletionCause.of(failure));
-              }
-            });
+    CompletableFuture<?> _ =
+        work.whenComplete((result, failure) -> {
+          if (failure != null) {
+            report(CompletionCause.of(failure));
+          }
+        });
   }
 
   private void run(Runnable task) {

@@ -30,7 +30,7 @@ final class TaskFailures implements ApplicationCode.NodeHandler {
 
   static {
     // Resolves the class now: at the first error there may be no memory for that.
-    Class<?> unused = VirtualMachineError.class;
+    var _ = VirtualMachineError.class;
   }
 
   TaskFailures(Ticker ticker) {

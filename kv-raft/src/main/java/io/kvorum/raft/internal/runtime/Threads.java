@@ -56,19 +56,18 @@ final class Threads {
   static <T> T call(Supplier<T> work, Executor thread, Ticker ticker, boolean endsAtExit) {
     CompletableFuture<T> result = new CompletableFuture<>();
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    thread.execute(
-        () -> {
-          try {
-            result.complete(work.get());
-          } catch (RuntimeException | Error e) {
-            failure.complete(e);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        result.complete(work.get());
+      } catch (RuntimeException | Error e) {
+        failure.complete(e);
+      }
+    });
     CompletableFuture<?> end = CompletableFuture.anyOf(result, failure);
     if (endsAtExit) {
       awaitEndOrInterrupt(end);
     }
-    boolean unused = Waiting.untilDone(end, YEAR_SECONDS, ticker);
+    var _ = Waiting.untilDone(end, YEAR_SECONDS, ticker);
     if (result.isDone()) {
       return Blocking.join(result);
     }
@@ -85,7 +84,7 @@ final class Threads {
 
   private static void awaitEndOrInterrupt(CompletableFuture<?> end) {
     try {
-      boolean unused = Blocking.isDoneWithin(end, Long.MAX_VALUE);
+      var _ = Blocking.isDoneWithin(end, Long.MAX_VALUE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       if (isJvmExiting()) {

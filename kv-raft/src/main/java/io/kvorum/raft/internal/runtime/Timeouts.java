@@ -30,7 +30,7 @@ final class Timeouts {
       CompletableFuture<T> future, long time, TimeUnit unit, Runnable action) {
     if (!future.isDone()) {
       Future<?> alarm = schedule(action, unit.toNanos(time));
-      var unused = future.handle((result, error) -> alarm.cancel(false));
+      var _ = future.handle((result, error) -> alarm.cancel(false));
     }
     return future;
   }

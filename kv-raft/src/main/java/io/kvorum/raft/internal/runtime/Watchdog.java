@@ -228,26 +228,24 @@ public final class Watchdog implements AutoCloseable {
     }
 
     private void attempt(long shortage) {
-      var unused =
+      var _ =
           part.isExcused()
-              .thenAccept(
-                  isExcused -> {
-                    if (isExcused) {
-                      resetsRounds.set(true);
-                    } else { // not on the network's thread
-                      scheduler.later(0, () -> run(shortage));
-                    }
-                  });
+              .thenAccept(isExcused -> {
+                if (isExcused) {
+                  resetsRounds.set(true);
+                } else { // not on the network's thread
+                  scheduler.later(0, () -> run(shortage));
+                }
+              });
     }
 
     private void run(long shortage) {
-      var unused =
+      var _ =
           part.selfTest()
-              .thenRun(
-                  () -> {
-                    resetsRounds.set(true);
-                    survived.accumulateAndGet(shortage, Math::max);
-                  });
+              .thenRun(() -> {
+                resetsRounds.set(true);
+                survived.accumulateAndGet(shortage, Math::max);
+              });
     }
   }
 }

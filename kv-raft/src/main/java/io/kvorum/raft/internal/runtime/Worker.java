@@ -75,7 +75,7 @@ public final class Worker implements AutoCloseable {
   }
 
   private synchronized boolean beginsRun() {
-    boolean unused = Thread.interrupted(); // that was meant for the last run
+    var _ = Thread.interrupted(); // that was meant for the last run
     boolean begins = isDue;
     isDue = false;
     runner = begins ? Thread.currentThread() : null;
@@ -93,7 +93,7 @@ public final class Worker implements AutoCloseable {
   /** Pauses the task for the given time, or until it is asked to stop. */
   public void rest(long time, TimeUnit unit) {
     try {
-      boolean unused = stopping.await(time, unit);
+      var _ = stopping.await(time, unit);
     } catch (InterruptedException e) {
       throw new IllegalStateException("the backup thread was interrupted unexpectedly", e);
     }
@@ -136,7 +136,7 @@ public final class Worker implements AutoCloseable {
   public void close() {
     stop();
     if (!isOwn()) {
-      boolean unused = awaitEnd(CLOSE_SECONDS, TimeUnit.SECONDS);
+      var _ = awaitEnd(CLOSE_SECONDS, TimeUnit.SECONDS);
     }
   }
 }

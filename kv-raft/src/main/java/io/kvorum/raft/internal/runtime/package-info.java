@@ -15,9 +15,6 @@
  *   <li>An idle group keeps no thread for its background work: polls run on the timer, at ticks
  *       that all groups share, and work that may block runs in a {@code Worker}. The workers of a
  *       node share one thread, and get more while one of them holds the others up.
- *   <li>No thread may park inside a monitor that a caller can enter. The JDK's pools and timers
- *       take a lock that parks, so Kvorum has its own {@code ThreadPool}. Ratis parks inside its
- *       monitors, so a virtual thread leaves its proposals to a thread of the node.
  *   <li>The modules below kv-raft work without a node, so they keep a closed list of threads and
  *       clocks, such as the thread that applies a backlog. {@code RuntimeRules} names each class.
  * </ul>

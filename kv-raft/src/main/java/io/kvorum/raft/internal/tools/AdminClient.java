@@ -7,7 +7,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.client.OneRange;
 import io.kvorum.raft.internal.client.remote.CallEffect;
 import io.kvorum.raft.internal.client.remote.LeaderCache;
@@ -84,7 +83,7 @@ public final class AdminClient implements AutoCloseable {
   private final @Nullable String name;
   private final View first;
   private final Scheduler scheduler;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
   private @Nullable View additional; // guarded by mutex
   private @Nullable RemoteReplica replica; // guarded by mutex
   private final MembersChange change;
@@ -180,7 +179,7 @@ public final class AdminClient implements AutoCloseable {
     for (int tries = 0; ; tries++) {
       String address = addresses.get(tries % addresses.size());
       try {
-        Object unused =
+        Object _ =
             Waiting.until(
                 accepted.plus(GRACE),
                 CallEffect.CHANGES.call(first.links, address, found),
@@ -219,19 +218,18 @@ public final class AdminClient implements AutoCloseable {
   private static Ranges ranges(ResultProto reply) {
     return new Ranges(
         reply.getRangesList().stream()
-            .map(
-                range ->
-                    new RoutedRange(
-                        Protos.range(range.getKeys()),
-                        range.getGroup(),
-                        range.hasLeader() ? Optional.of(range.getLeader()) : Optional.empty()))
+            .map(range ->
+                new RoutedRange(
+                    Protos.range(range.getKeys()),
+                    range.getGroup(),
+                    range.hasLeader() ? Optional.of(range.getLeader()) : Optional.empty()))
             .toList(),
         reply.getText());
   }
 
   /** See {@link io.kvorum.raft.KvGroups#move}. */
   public void move(KeyRange keys, String group) {
-    Object unused =
+    var _ =
         call(
             CallEffect.CHANGES,
             CallProto.newBuilder()
@@ -244,17 +242,17 @@ public final class AdminClient implements AutoCloseable {
 
   /** See {@link io.kvorum.raft.KvGroups#FIRST}. */
   public void spread() {
-    Object unused = take("", GroupStepProto.newBuilder().setSpread(true));
+    var _ = take("", GroupStepProto.newBuilder().setSpread(true));
   }
 
   /** See {@link io.kvorum.raft.KvCluster#createGroup}. */
   public void create(String group) {
-    Object unused = take(group, GroupStepProto.newBuilder().setCreate(true));
+    var _ = take(group, GroupStepProto.newBuilder().setCreate(true));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#retire}. */
   public void retire(String group) {
-    Object unused = take(group, GroupStepProto.newBuilder().setRetire(true));
+    var _ = take(group, GroupStepProto.newBuilder().setRetire(true));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#restore}; returns the timestamp of the last commit. */
@@ -264,7 +262,7 @@ public final class AdminClient implements AutoCloseable {
 
   /** See {@link io.kvorum.raft.KvGroups#join}; waits until the new replica follows a leader. */
   public void join(String group) {
-    Object unused = take(group, GroupStepProto.newBuilder().setJoin(true));
+    var _ = take(group, GroupStepProto.newBuilder().setJoin(true));
   }
 
   private ResultProto take(String group, GroupStepProto.Builder step) {
@@ -274,12 +272,12 @@ public final class AdminClient implements AutoCloseable {
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */
   public void split(byte[] key) {
-    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setSplit(Protos.bytes(key)));
+    var _ = call(CallEffect.CHANGES, CallProto.newBuilder().setSplit(Protos.bytes(key)));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance() {
-    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setBalance(timeout.toMillis()));
+    var _ = call(CallEffect.CHANGES, CallProto.newBuilder().setBalance(timeout.toMillis()));
   }
 
   /**
@@ -295,12 +293,12 @@ public final class AdminClient implements AutoCloseable {
             .setUndo(undo)
             .setAllowUnknown(allowsUnknown)
             .setTimeoutMillis(timeout.toMillis());
-    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setDrain(drain));
+    var _ = call(CallEffect.CHANGES, CallProto.newBuilder().setDrain(drain));
   }
 
   /** See {@link io.kvorum.raft.KvCluster#raiseFeatureLevel}. */
   public void raiseFeatureLevel(int level) {
-    Object unused =
+    var _ =
         call(
             CallEffect.CHANGES,
             CallProto.newBuilder().setRaiseLevel(Protos.pair(level, timeout.toMillis())));
@@ -322,7 +320,7 @@ public final class AdminClient implements AutoCloseable {
   }
 
   private void change(PlacementChangeProto.Builder step) {
-    Object unused = call(CallEffect.CHANGES, CallProto.newBuilder().setPlacement(step));
+    var _ = call(CallEffect.CHANGES, CallProto.newBuilder().setPlacement(step));
   }
 
   /* To the first member that is reached. The member has the whole timeout, and then says why. */
@@ -361,12 +359,11 @@ public final class AdminClient implements AutoCloseable {
     return first
         .links
         .call(address, new PeerRequest.AskNodeStatus())
-        .thenApply(
-            response ->
-                response.answer().stream()
-                    .flatMap(node -> node.status().getGroupsMap().keySet().stream())
-                    .filter(group -> !group.isEmpty())
-                    .collect(Collectors.toSet()));
+        .thenApply(response ->
+            response.answer().stream()
+                .flatMap(node -> node.status().getGroupsMap().keySet().stream())
+                .filter(group -> !group.isEmpty())
+                .collect(Collectors.toSet()));
   }
 
   /** That node's view of all nodes and groups, by name. */
@@ -475,7 +472,7 @@ public final class AdminClient implements AutoCloseable {
   }
 
   private RemoteReplica replica() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (replica == null) {
         replica = RemoteReplica.reach(addresses, view().links, network, scheduler);
       }
@@ -487,7 +484,7 @@ public final class AdminClient implements AutoCloseable {
 
   /* The id of an additional group follows from the name of the cluster. */
   private View view() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (name == null) {
         return first;
       } else if (additional == null) {
@@ -524,16 +521,15 @@ public final class AdminClient implements AutoCloseable {
     private CompletableFuture<PeerAnswer> askMembers(String node, PeerRequest request) {
       return new MemberLookup(links, scheduler, timeout.toMillis())
           .ask(node)
-          .thenApply(
-              response -> {
-                if (response.failure().isPresent()) {
-                  return unavailable(response.why() + TlsHint.of(network, response.cause()));
-                }
-                return response
-                    .answer()
-                    .map(PeerAnswer.class::cast)
-                    .orElseGet(() -> unavailable(response.why()));
-              });
+          .thenApply(response -> {
+            if (response.failure().isPresent()) {
+              return unavailable(response.why() + TlsHint.of(network, response.cause()));
+            }
+            return response
+                .answer()
+                .map(PeerAnswer.class::cast)
+                .orElseGet(() -> unavailable(response.why()));
+          });
     }
 
     /** The first node that answers, beginning with the given addresses. */

@@ -87,7 +87,7 @@ public final class ReplicaFiles {
   /** Checks the log of a stopped replica, and returns the position of its last entry. */
   public Optional<LogPosition> endOfLog() throws IOException {
     Path log = DataDirectory.log(dir, owner.cluster());
-    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
+    var _ = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
     return StoredLog.last(log);
   }
 

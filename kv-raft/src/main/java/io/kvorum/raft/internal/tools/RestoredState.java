@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.tools;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
@@ -120,7 +119,7 @@ public final class RestoredState implements AutoCloseable {
     DurableFiles.create(dir);
     CheckpointableStore store = opener.apply(dir.resolve("store"));
     stores.put(group, store);
-    Commit unused =
+    var _ =
         isRestorePoint
             ? Restore.fillOneOfAll(store, blobStore, folder, ts, dir.resolve("restoring"))
             : Restore.fill(store, blobStore, folder, ts, dir.resolve("restoring"));
@@ -178,9 +177,8 @@ public final class RestoredState implements AutoCloseable {
 
   private static List<Holdings.Part> newestParts(StoreReader store, KeyRange range) {
     return StateReads.held(store).holdings().stream()
-        .flatMap(
-            holdings ->
-                holdings.within(range).stream().filter(part -> holdings.isNewest(part.range())))
+        .flatMap(holdings ->
+            holdings.within(range).stream().filter(part -> holdings.isNewest(part.range())))
         .toList();
   }
 

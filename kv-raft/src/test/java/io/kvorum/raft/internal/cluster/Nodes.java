@@ -100,13 +100,11 @@ public final class Nodes {
 
   static Map<String, Response<PeerAnswer.NodeStatus>> responses(Map<String, PeerAnswer> answers) {
     Map<String, Response<PeerAnswer.NodeStatus>> responses = new TreeMap<>();
-    answers.forEach(
-        (id, answer) ->
-            responses.put(
-                id,
-                Response.to(
-                        new PeerRequest.AskNodeStatus(), CompletableFuture.completedFuture(answer))
-                    .join()));
+    answers.forEach((id, answer) ->
+        responses.put(
+            id,
+            Response.to(new PeerRequest.AskNodeStatus(), CompletableFuture.completedFuture(answer))
+                .join()));
     return responses;
   }
 

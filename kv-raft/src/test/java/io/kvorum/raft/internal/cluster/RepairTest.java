@@ -126,7 +126,7 @@ final class RepairTest {
 
   @Test
   void aLateCopyGoesToAnotherNodeWithTwiceTheTime() {
-    Step unused = loseAVoterOfA();
+    var _ = loseAVoterOfA();
     assertThat(stepsWithin(900)).isEmpty();
     assertThat(stepsWithin(1)).containsExactly(step(Step.Kind.CANCEL, "a", "n3"));
     assertThat(stepsWithin(1)).containsExactly(step(Step.Kind.ADD, "a", "n4"));
@@ -137,7 +137,7 @@ final class RepairTest {
   @Test
   void aLateCopyGoesOnIfNoOtherNodeCanTakeIt() {
     nodes.catalog.putDrained("n4", true);
-    Step unused = loseAVoterOfA();
+    var _ = loseAVoterOfA();
     assertThat(stepsWithin(1_000)).isEmpty();
     assertThat(activity).contains("copying group a to n3, past its deadline");
   }

@@ -88,15 +88,14 @@ final class AppendOnceTest {
       append(entry, ratis, once);
       return;
     }
-    once.duringChange(
-            () ->
-                DaemonCall.of(
-                    () -> {
-                      once.admitChange();
-                      append(entry, ratis, once);
-                      return new CompletableFuture<>();
-                    },
-                    error -> {}))
+    once.duringChange(() ->
+            DaemonCall.of(
+                () -> {
+                  once.admitChange();
+                  append(entry, ratis, once);
+                  return new CompletableFuture<>();
+                },
+                error -> {}))
         .join();
   }
 

@@ -117,7 +117,7 @@ final class AppendSequencerTest {
   void withoutItTheSecondOfTwoAppendsFails() throws Exception {
     start(null);
     machine.append = new CompletableFuture<>();
-    CompletableFuture<AppendEntriesReplyProto> unused = append();
+    var _ = append();
     machine.appending.get();
     assertThatThrownBy(() -> append().get()).isInstanceOf(ExecutionException.class);
   }
@@ -231,7 +231,7 @@ final class AppendSequencerTest {
   @Test
   void aLatePartOfADeposedLeaderLeavesTheMembersAlone() throws Exception {
     start(appends(LONG_MILLIS, NO_PARTS));
-    AppendEntriesReplyProto unused = append().get();
+    var _ = append().get();
     LogEntryProto.Builder oldMembers = LogEntryProto.newBuilder().setTerm(TERM - 1);
     oldMembers.getConfigurationEntryBuilder().addPeers(peer(LEADER).getRaftPeerProto());
 
@@ -311,10 +311,8 @@ final class AppendSequencerTest {
   /* The answer to an append may leave before the follower has returned from it. */
   private void assertMembers(int count) {
     Awaitility.await()
-        .untilAsserted(
-            () ->
-                assertThat(server.getDivision(GROUP).getRaftConf().getCurrentPeers())
-                    .hasSize(count));
+        .untilAsserted(() ->
+            assertThat(server.getDivision(GROUP).getRaftConf().getCurrentPeers()).hasSize(count));
   }
 
   @Test
@@ -338,7 +336,7 @@ final class AppendSequencerTest {
               told.add(copy + " " + last);
               done.join();
             }));
-    AppendEntriesReplyProto unused = append().get(); // so the part is refused for its old term
+    var _ = append().get(); // so the part is refused for its old term
     InstallSnapshotRequestProto.Builder part = part(TERM - 1, at(TERM - 1, 7)).toBuilder();
     part.getSnapshotChunkBuilder().setRequestId("copy").setDone(true);
     CompletableFuture<InstallSnapshotReplyProto> answer = send(part.build());
@@ -529,7 +527,7 @@ final class AppendSequencerTest {
     assertThat(request(TERM, null, entries(TERM, 0, 1))).as("repeated").matches(isTaken.negate());
 
     machine.hold();
-    var unused = send(TERM, at(TERM, 0), entries(TERM, 1, 40));
+    var _ = send(TERM, at(TERM, 0), entries(TERM, 1, 40));
     machine.fsyncing.get();
     Awaitility.await().until(() -> isTaken.test(heartbeat));
     assertThat(request(TERM, at(TERM, 40), entries(TERM, 41, 1)))

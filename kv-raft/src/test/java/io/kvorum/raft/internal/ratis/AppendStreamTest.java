@@ -78,7 +78,7 @@ final class AppendStreamTest {
   @Test
   void aMessageWithoutAnAnswerBreaksItAndTheNextWaitIsLonger() throws Exception {
     stream.send(BEAT, 0);
-    var unused = streams.take();
+    var _ = streams.take();
     assertThat(stream.hasBroken(SECONDS.toNanos(3))).isFalse();
     assertThat(stream.hasBroken(SECONDS.toNanos(4))).isTrue();
     assertThat(stream.pauseNanos(SECONDS.toNanos(4))).isPositive();

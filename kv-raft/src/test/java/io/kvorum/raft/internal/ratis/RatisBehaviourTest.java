@@ -127,11 +127,10 @@ final class RatisBehaviourTest {
     PlainRatis started = ratis;
     if (started != null) {
       CLOSING.add(
-          inThread(
-              () -> {
-                started.close();
-                return null;
-              }));
+          inThread(() -> {
+            started.close();
+            return null;
+          }));
     }
   }
 
@@ -191,7 +190,7 @@ final class RatisBehaviourTest {
     follow();
     ratis.append(entries(TERM, 0, 2)).get();
     machine.fsync = new CompletableFuture<>();
-    var unused = ratis.append(entries(TERM, 3, 3)); // keeps the log's writer busy
+    var _ = ratis.append(entries(TERM, 3, 3)); // keeps the log's writer busy
     CompletableFuture<AppendEntriesReplyProto> answer = ratis.append(entries(TERM + 1, 1, 1));
 
     AppendEntriesRequestProto heartbeat =
@@ -295,15 +294,14 @@ final class RatisBehaviourTest {
     CompletableFuture<Void> askedForPreVote = new CompletableFuture<>();
     CompletableFuture<Boolean> preVote = new CompletableFuture<>();
     CompletableFuture<Long> candidateTerm = new CompletableFuture<>();
-    answerVotesBy(
-        request -> {
-          if (request.getPreVote()) {
-            askedForPreVote.complete(null);
-            return preVote.join();
-          }
-          candidateTerm.complete(request.getCandidateTerm());
-          return false;
-        });
+    answerVotesBy(request -> {
+      if (request.getPreVote()) {
+        askedForPreVote.complete(null);
+        return preVote.join();
+      }
+      candidateTerm.complete(request.getCandidateTerm());
+      return false;
+    });
     PlainRatis.firstElectionAfter(settings, SOON);
     follow();
     askedForPreVote.get();
@@ -350,7 +348,7 @@ final class RatisBehaviourTest {
             List.of(LogEntryProto.newBuilder().setTerm(TERM).setConfigurationEntry(joint).build()))
         .get();
 
-    var unused =
+    var _ =
         ratis
             .server()
             .startLeaderElection(
@@ -374,7 +372,7 @@ final class RatisBehaviourTest {
     RaftServerConfigKeys.Read.setLeaderLeaseEnabled(settings, false);
     RaftServerConfigKeys.Rpc.setTimeoutMin(settings, SOON.multiply(10)); // for heartbeats
     PlainRatis.firstElectionAfter(settings, SOON.multiply(50));
-    try (PlainRatis unused =
+    try (var _ =
         PlainRatis.start(ofOther, new Parameters(), new Machine(), peers.get(1).getId(), peers)) {
       ratis = PlainRatis.start(settings, parameters, machine, SELF, peers);
       patiently().until(() -> ratis.division().getInfo().isLeaderReady());
@@ -529,10 +527,9 @@ final class RatisBehaviourTest {
     ManagedChannel channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
     try {
-      assertThatThrownBy(
-              () ->
-                  RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-                      .requestVote(RequestVoteRequestProto.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+                  .requestVote(RequestVoteRequestProto.getDefaultInstance()))
           .hasMessage("PERMISSION_DENIED: last");
     } finally {
       channel.shutdownNow();
@@ -561,7 +558,7 @@ final class RatisBehaviourTest {
   }
 
   private void answerVotesBy(Voter voter) {
-    Voter unused = parameters.put("voter", voter, Voter.class);
+    var _ = parameters.put("voter", voter, Voter.class);
     RaftConfigKeys.Rpc.setType(settings, new AnsweredByTheTest());
   }
 

@@ -40,9 +40,8 @@ public final class RatisFaults {
   public static void endTimer(RaftGroup group) {
     ThreadGroup own = ((RatisGroup) group).division().getThreadGroup();
     Thread.getAllStackTraces().keySet().stream()
-        .filter(
-            thread ->
-                own.equals(thread.getThreadGroup()) && thread.getName().endsWith("FollowerState"))
+        .filter(thread ->
+            own.equals(thread.getThreadGroup()) && thread.getName().endsWith("FollowerState"))
         .forEach(Thread::interrupt);
   }
 

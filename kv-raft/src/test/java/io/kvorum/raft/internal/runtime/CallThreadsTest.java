@@ -93,13 +93,11 @@ class CallThreadsTest {
   void theyRunThoughTheEndingThrows() {
     CompletableFuture<?> ended = calls(3, () -> assertThat(threads.isOwn()).isTrue());
 
-    assertThatThrownBy(
-            () ->
-                CallThreads.together(
-                    () -> {
-                      answerAll();
-                      throw new IllegalStateException("planted");
-                    }))
+    assertThatThrownBy(() ->
+            CallThreads.together(() -> {
+              answerAll();
+              throw new IllegalStateException("planted");
+            }))
         .hasMessage("planted");
     assertThat(ended).succeedsWithin(LONG);
   }
@@ -120,7 +118,7 @@ class CallThreadsTest {
   void codeThatACallNeedsRunsOnceAtItsDeadlineThoughAllThreadsWait() throws InterruptedException {
     CompletableFuture<String> release = new CompletableFuture<>();
     AtomicInteger runs = new AtomicInteger();
-    var unused = calls(CallThreads.MOST, release::join);
+    var _ = calls(CallThreads.MOST, release::join);
     answerAll();
     try {
       threads

@@ -46,7 +46,7 @@ public final class ManualClock implements Ticker, Scheduler.Delays {
 
   @Override
   public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, long time, TimeUnit unit) {
-    Future<?> unused =
+    Future<?> _ =
         schedule(() -> future.completeExceptionally(new TimeoutException()), unit.toNanos(time));
     return future;
   }
@@ -54,7 +54,7 @@ public final class ManualClock implements Ticker, Scheduler.Delays {
   @Override
   public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
       CompletableFuture<T> future, T value, long time, TimeUnit unit) {
-    Future<?> unused = schedule(() -> future.complete(value), unit.toNanos(time));
+    Future<?> _ = schedule(() -> future.complete(value), unit.toNanos(time));
     return future;
   }
 

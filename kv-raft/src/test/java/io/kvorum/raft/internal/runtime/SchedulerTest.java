@@ -96,13 +96,12 @@ class SchedulerTest {
     CompletableFuture<Thread> runner = new CompletableFuture<>();
     new CallThreads("throwing", scheduler)
         .background()
-        .execute(
-            () -> {
-              Thread thread = Thread.currentThread();
-              thread.setUncaughtExceptionHandler((any, failure) -> uncaught.incrementAndGet());
-              runner.complete(thread);
-              fail();
-            });
+        .execute(() -> {
+          Thread thread = Thread.currentThread();
+          thread.setUncaughtExceptionHandler((any, failure) -> uncaught.incrementAndGet());
+          runner.complete(thread);
+          fail();
+        });
     runner.join().join(Duration.ofMinutes(1).toMillis());
 
     assertThat(uncaught).hasValue(0);

@@ -52,11 +52,10 @@ class UserThreadsTest {
         CountDownLatch all = new CountDownLatch(WAITING);
         CountDownLatch mayEnd = new CountDownLatch(1);
         for (int i = 0; i < WAITING; i++) {
-          threads.execute(
-              () -> {
-                all.countDown();
-                Waits.forever(mayEnd);
-              });
+          threads.execute(() -> {
+            all.countDown();
+            Waits.forever(mayEnd);
+          });
         }
         pollUntil(clock, () -> all.getCount() == 0);
         assertThat(threads.load().threads()).isGreaterThanOrEqualTo(WAITING);
@@ -78,11 +77,10 @@ class UserThreadsTest {
     Awaitility.await()
         .pollInterval(Duration.ofMillis(1))
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () -> {
-              clock.advance(Duration.ofMillis(10));
-              return condition.getAsBoolean();
-            });
+        .until(() -> {
+          clock.advance(Duration.ofMillis(10));
+          return condition.getAsBoolean();
+        });
   }
 
   private static final class Waits {

@@ -137,10 +137,9 @@ final class WatchdogTest implements Watchdog.Subject {
       scheduler.report(new NoClassDefFoundError("an optional library"));
       assertThat(watchdog.hasFailed()).isFalse();
       scheduler
-          .worker(
-              () -> {
-                throw new StackOverflowError();
-              })
+          .worker(() -> {
+            throw new StackOverflowError();
+          })
           .start();
       await().until(watchdog::hasFailed);
     }

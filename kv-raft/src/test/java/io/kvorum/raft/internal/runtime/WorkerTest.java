@@ -32,11 +32,10 @@ class WorkerTest {
 
   @Test
   void closeEndsARestAndWaitsForWhatFollowsIt() {
-    start(
-        () -> {
-          worker.rest(1, TimeUnit.HOURS);
-          Scheduler.SYSTEM.pause(TimeUnit.MILLISECONDS.toNanos(100), "in the last step");
-        });
+    start(() -> {
+      worker.rest(1, TimeUnit.HOURS);
+      Scheduler.SYSTEM.pause(TimeUnit.MILLISECONDS.toNanos(100), "in the last step");
+    });
     assertThat(worker.isStopping()).isFalse();
 
     worker.close();
@@ -55,12 +54,11 @@ class WorkerTest {
   void startsDuringARunMakeOneMoreRunAlsoAfterAFailure() throws Exception {
     Semaphore begun = new Semaphore(0);
     CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
-    start(
-        () -> {
-          begun.release();
-          boolean unused = goesOn.join();
-          throw new IllegalStateException("as the test wants");
-        });
+    start(() -> {
+      begun.release();
+      var _ = goesOn.join();
+      throw new IllegalStateException("as the test wants");
+    });
     assertThat(begun.tryAcquire(15, TimeUnit.SECONDS)).isTrue();
     worker.start();
     worker.start();
@@ -113,11 +111,10 @@ class WorkerTest {
       CompletableFuture<Boolean> ran = new CompletableFuture<>();
       node.worker(() -> ran.complete(true)).start();
       await()
-          .until(
-              () -> {
-                clock.advance(Duration.ofMillis(10));
-                return ran.isDone();
-              });
+          .until(() -> {
+            clock.advance(Duration.ofMillis(10));
+            return ran.isDone();
+          });
 
       for (int i = 0; i < 10; i++) {
         node.worker(goesOn::join).start();
@@ -136,13 +133,12 @@ class WorkerTest {
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     Thread closer = Thread.currentThread();
-    start(
-        () -> {
-          begun.complete(true);
-          await().until(() -> worker.isStopping() && !closer.isInterrupted());
-          ended.complete(true);
-        });
-    boolean unused = begun.get(15, TimeUnit.SECONDS);
+    start(() -> {
+      begun.complete(true);
+      await().until(() -> worker.isStopping() && !closer.isInterrupted());
+      ended.complete(true);
+    });
+    var _ = begun.get(15, TimeUnit.SECONDS);
 
     closer.interrupt();
     worker.close();
@@ -154,12 +150,11 @@ class WorkerTest {
   @Test
   void breakOffInterruptsTheRun() throws Exception {
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
-    start(
-        () -> {
-          begun.complete(true);
-          Scheduler.SYSTEM.pause(TimeUnit.HOURS.toNanos(1), "as the test wants");
-        });
-    boolean unused = begun.get(15, TimeUnit.SECONDS);
+    start(() -> {
+      begun.complete(true);
+      Scheduler.SYSTEM.pause(TimeUnit.HOURS.toNanos(1), "as the test wants");
+    });
+    var _ = begun.get(15, TimeUnit.SECONDS);
 
     worker.breakOff();
 

@@ -248,7 +248,7 @@ public final class Backlog {
       if (wasSuspected) {
         hasMore = queue.transact(tx -> queue.reclaim(tx, peer.id, peer.heartbeat));
       } else {
-        boolean unused = queue.transact(tx -> tx.exists(queue.key(QueueStore.WORKER + peer.id)));
+        boolean _ = queue.transact(tx -> tx.exists(queue.key(QueueStore.WORKER + peer.id)));
       }
       peer.isSuspected = true;
       peer.deadline = System.nanoTime() + (hasMore ? 0 : peer.leaseNanos / 3);

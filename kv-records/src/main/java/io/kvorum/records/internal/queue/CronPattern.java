@@ -100,11 +100,10 @@ final class CronPattern {
     return first
         .datesUntil(first.plusYears(MAX_YEARS))
         .filter(date -> months.get(date.getMonthValue()) && days.test(date))
-        .flatMap(
-            date ->
-                timeFrom(date.equals(first) ? from.toLocalTime() : LocalTime.MIDNIGHT)
-                    .map(date::atTime)
-                    .stream())
+        .flatMap(date ->
+            timeFrom(date.equals(first) ? from.toLocalTime() : LocalTime.MIDNIGHT)
+                .map(date::atTime)
+                .stream())
         .findFirst();
   }
 

@@ -64,11 +64,8 @@ public final class CronTimes {
       throw new IllegalArgumentException("its fields have different numbers of alternatives");
     }
     return IntStream.range(0, count)
-        .mapToObj(
-            i ->
-                fields.stream()
-                    .map(parts -> parts[i % parts.length])
-                    .collect(Collectors.joining(" ")));
+        .mapToObj(i ->
+            fields.stream().map(parts -> parts[i % parts.length]).collect(Collectors.joining(" ")));
   }
 
   private LocalDateTime nextLocal(LocalDateTime after) {

@@ -45,10 +45,9 @@ public record JobDetails(
 
   static void checkHeaders(Map<String, String> headers) {
     if (!headers.isEmpty()) {
-      headers.forEach(
-          (name, value) ->
-              Preconditions.notNull(
-                  value, "header " + Preconditions.notNull(name, "the name of a header")));
+      headers.forEach((name, value) ->
+          Preconditions.notNull(
+              value, "header " + Preconditions.notNull(name, "the name of a header")));
       Preconditions.between(
           Json.bytes(new LinkedHashMap<>(headers)).length,
           0,

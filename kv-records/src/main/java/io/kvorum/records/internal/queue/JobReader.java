@@ -196,10 +196,9 @@ public final class JobReader {
     JobDetails details = queue.detailsOf(ticket, found);
     JobState state =
         Stream.of(JobState.values())
-            .filter(
-                each ->
-                    ranges(each, 0, nowMillis).stream()
-                        .anyMatch(range -> range.contains(queue.key(path))))
+            .filter(each ->
+                ranges(each, 0, nowMillis).stream()
+                    .anyMatch(range -> range.contains(queue.key(path))))
             .findFirst()
             .orElseThrow();
     String error = letter == null ? details.error() : letter.error();

@@ -232,11 +232,10 @@ public final class QueueStore {
 
   /** Runs a transaction, unless the queue is closed. */
   <T> T transact(Function<Transaction, T> body, byte[]... firstReads) {
-    return kv.transact(
-        tx -> {
-          checkOpen(tx, firstReads);
-          return body.apply(tx);
-        });
+    return kv.transact(tx -> {
+      checkOpen(tx, firstReads);
+      return body.apply(tx);
+    });
   }
 
   /** Adds a job, and returns its generated id. */

@@ -152,16 +152,15 @@ public final class RecurringJobs {
     ValuesByKey progress = new ValuesByKey(reader.entries(OCCURRENCE).toList());
     return reader
         .entries(RECURRING)
-        .mapMulti(
-            (each, all) -> {
-              String name = queue.path(each.key()).substring(RECURRING.length());
-              Definition definition = Definition.parse(each.value());
-              byte[] times = progress.get(progressKey(name));
-              if (times != null) {
-                Instant next = Instant.ofEpochMilli(Progress.parse(times).nextMillis());
-                all.accept(new RecurringJob(name, definition.schedule(), next, definition.json()));
-              }
-            });
+        .mapMulti((each, all) -> {
+          String name = queue.path(each.key()).substring(RECURRING.length());
+          Definition definition = Definition.parse(each.value());
+          byte[] times = progress.get(progressKey(name));
+          if (times != null) {
+            Instant next = Instant.ofEpochMilli(Progress.parse(times).nextMillis());
+            all.accept(new RecurringJob(name, definition.schedule(), next, definition.json()));
+          }
+        });
   }
 
   /**

@@ -184,14 +184,13 @@ public final class Binder {
         gone.add(remove(shape, field, fields.keySet()));
       }
     }
-    shape.fields.forEach(
-        (stored, field) -> {
-          if (!fields.containsKey(stored) && !field.hasDefault) {
-            throw refusal(
-                prefix + stored,
-                "is missing in " + type.getSimpleName() + "; declare it as removed or renamed");
-          }
-        });
+    shape.fields.forEach((stored, field) -> {
+      if (!fields.containsKey(stored) && !field.hasDefault) {
+        throw refusal(
+            prefix + stored,
+            "is missing in " + type.getSimpleName() + "; declare it as removed or renamed");
+      }
+    });
     for (Binding.Field field : fields.values()) {
       String javaType = shape.field(field.storedName()).javaType();
       before.stream()
@@ -200,10 +199,9 @@ public final class Binder {
           .filter(old -> shape.field(old).javaType().equals(javaType))
           .findFirst()
           .map(old -> prefix + shape.newestName(List.of(old)))
-          .ifPresent(
-              old -> {
-                throw undeclaredRename(old, prefix + field.name());
-              });
+          .ifPresent(old -> {
+            throw undeclaredRename(old, prefix + field.name());
+          });
     }
     enclosing.remove(type);
     return new Binding.OfRecord(constructor, List.copyOf(fields.values()), shape, prefix, gone);
@@ -236,7 +234,7 @@ public final class Binder {
     Binding binding = bindBelow(stored, component.getGenericType(), shape, path);
     if (hasUntypedDefault) {
       try {
-        Object unused = binding.decode(shape.defaultValue);
+        var _ = binding.decode(shape.defaultValue);
       } catch (RuntimeException e) {
         throw refusal(
             path,
@@ -331,7 +329,7 @@ public final class Binder {
           binding.unwrapped() instanceof Binding.OfScalar scalar
               ? scalar.encodeArgument(value)
               : binding.encode(value);
-      Object unused = binding.decode(node);
+      var _ = binding.decode(node);
     } catch (ClassCastException | IllegalArgumentException e) {
       throw new InvalidArgumentException(
           "the default of field " + path + " is " + value + ", which is not of type " + shape.type);

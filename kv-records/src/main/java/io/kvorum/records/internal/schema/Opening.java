@@ -101,14 +101,13 @@ public final class Opening<T> {
   public T await(Duration wait) {
     Preconditions.between(wait, Duration.ZERO, Duration.ofDays(1), "wait");
     try {
-      boolean unused =
+      boolean _ =
           result != null
-              || Blocking.on(
-                  () ->
-                      Blocking.unlessClosed(
-                          isStoreClosed,
-                          wait.toNanos(),
-                          nanos -> answered.await(nanos, TimeUnit.NANOSECONDS)));
+              || Blocking.on(() ->
+                  Blocking.unlessClosed(
+                      isStoreClosed,
+                      wait.toNanos(),
+                      nanos -> answered.await(nanos, TimeUnit.NANOSECONDS)));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new UnavailableException("interrupted while waiting for " + subject + " to open", e);

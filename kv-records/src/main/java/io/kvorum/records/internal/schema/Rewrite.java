@@ -84,13 +84,10 @@ public final class Rewrite {
   private void checkMove(Arrival arrival) {
     for (Map<String, Object> left : departures.getOrDefault(arrival.known(), Set.of())) {
       Stream.concat(left.entrySet().stream(), arrival.unknown().entrySet().stream())
-          .filter(
-              field ->
-                  !left.entrySet().contains(field) || !arrival.unknown().entrySet().contains(field))
-          .forEach(
-              field ->
-                  droppedFields.putIfAbsent(
-                      arrival.known().type(), arrival.path() + field.getKey()));
+          .filter(field ->
+              !left.entrySet().contains(field) || !arrival.unknown().entrySet().contains(field))
+          .forEach(field ->
+              droppedFields.putIfAbsent(arrival.known().type(), arrival.path() + field.getKey()));
     }
   }
 
@@ -151,12 +148,11 @@ public final class Rewrite {
         arrivals.add(new Arrival(new Known(type, now), record.path(), unknown));
       }
     }
-    shape.fields.forEach(
-        (name, field) -> {
-          if (!merged.containsKey(name)) {
-            merged.put(name, field.defaultValue);
-          }
-        });
+    shape.fields.forEach((name, field) -> {
+      if (!merged.containsKey(name)) {
+        merged.put(name, field.defaultValue);
+      }
+    });
     return merged;
   }
 
@@ -164,12 +160,11 @@ public final class Rewrite {
       Binding element, Shape shape, Map<String, Object> now, Map<String, Object> old) {
     Map<String, Object> merged = new LinkedHashMap<>();
     now.forEach((key, value) -> merged.put(key, merge(element, shape, value, old.get(key))));
-    old.forEach(
-        (key, value) -> {
-          if (!now.containsKey(key)) {
-            merge(element, shape, null, value);
-          }
-        });
+    old.forEach((key, value) -> {
+      if (!now.containsKey(key)) {
+        merge(element, shape, null, value);
+      }
+    });
     return merged;
   }
 
@@ -186,16 +181,15 @@ public final class Rewrite {
       merged.add(
           merge(element, shape, each, next < candidates.size() ? candidates.get(next) : null));
     }
-    alike.forEach(
-        (known, candidates) -> {
-          int kept = uses.getOrDefault(known, 0);
-          if (kept < candidates.size()) {
-            candidates.forEach(each -> merge(element, shape, null, each));
-            if (kept > 0 && new HashSet<>(candidates).size() > 1) {
-              merge(element, shape, known, null); // nothing tells which of them were kept
-            }
-          }
-        });
+    alike.forEach((known, candidates) -> {
+      int kept = uses.getOrDefault(known, 0);
+      if (kept < candidates.size()) {
+        candidates.forEach(each -> merge(element, shape, null, each));
+        if (kept > 0 && new HashSet<>(candidates).size() > 1) {
+          merge(element, shape, known, null); // nothing tells which of them were kept
+        }
+      }
+    });
     return merged;
   }
 

@@ -56,7 +56,7 @@ public record Scalar<T>(
     Codec<Instant> instant = Codec.instant();
     add(String.class, text -> text, Codec.utf8());
     add(UUID.class, UUID::fromString, Codec.uuid());
-    add(BigDecimal.class, Scalar::decimal, Codec.decimal());
+    add(BigDecimal.class, BigDecimal::new, Codec.decimal());
     add(
         BigInteger.class,
         BigInteger::new,
@@ -121,20 +121,6 @@ public record Scalar<T>(
         Base64.getEncoder()::encodeToString,
         Codec.bytes());
     BY_NAME.put(ENUM, BY_CLASS.get(String.class));
-  }
-
-  /** Also reads an exponent beyond an int, which Java 17 prints but does not parse. */
-  private static BigDecimal decimal(String text) {
-    int mark = text.length() - "E+2147483648".length();
-    if (!text.startsWith("E+", mark) || !text.matches("-?[0-9.]+E\\+[0-9]+")) {
-      return new BigDecimal(text);
-    }
-    BigDecimal digits = new BigDecimal(text.substring(0, mark));
-    long scale = digits.scale() - Long.parseLong(text.substring(mark + 1));
-    if (scale < Integer.MIN_VALUE) {
-      throw new NumberFormatException("the exponent is too large");
-    }
-    return new BigDecimal(digits.unscaledValue(), (int) scale);
   }
 
   /** The scalar for a Java type; null if the type is not scalar. */

@@ -281,12 +281,11 @@ public final class Schema {
   public Optional<String> lostSince(Schema newer, Predicate<List<String>> isWritten) {
     return row.lostSince(newer.row, List.of(), isWritten)
         .map(field -> "field " + field)
-        .or(
-            () ->
-                newer.indexes.values().stream()
-                    .filter(index -> id.equals(newer.id) && hasLost(index))
-                    .map(index -> "index \"" + index.name() + "\"")
-                    .findFirst());
+        .or(() ->
+            newer.indexes.values().stream()
+                .filter(index -> id.equals(newer.id) && hasLost(index))
+                .map(index -> "index \"" + index.name() + "\"")
+                .findFirst());
   }
 
   private boolean hasLost(Index index) {
@@ -447,34 +446,33 @@ public final class Schema {
     indexes.values().stream()
         .filter(Index::isUnique)
         .forEach(index -> unique.put(index.name(), index.fields()));
-    unique.forEach(
-        (index, fields) -> {
-          List<IndexedField> filled =
-              fields.stream().filter(field -> row.defaultsToValue(field.path())).toList();
-          if (!indexes.containsKey(index) && !filled.equals(fields)) {
-            return;
-          }
-          List<IndexedField> constant =
-              filled.stream().filter(field -> !before.defaultsToValue(field.path())).toList();
-          List<IndexedField> others =
-              fields.stream().filter(field -> !constant.contains(field)).toList();
-          boolean isSafe =
-              unique.values().stream().anyMatch(others::containsAll)
-                  || row.leaves(List.of(keyField())).stream()
-                      .allMatch(path -> others.contains(new IndexedField(path, false)))
-                  || others.stream()
-                      .map(IndexedField::path)
-                      .anyMatch(path -> row.hasDefault(path) && !before.hasDefault(path)); // null
-          if (!constant.isEmpty() && !isSafe) {
-            throw new SchemaException(
-                name,
-                "the default of field "
-                    + row.newestName(constant.get(0).path())
-                    + " would give many rows the same value in the unique index \""
-                    + index
-                    + "\"; use null as the default, or drop the index");
-          }
-        });
+    unique.forEach((index, fields) -> {
+      List<IndexedField> filled =
+          fields.stream().filter(field -> row.defaultsToValue(field.path())).toList();
+      if (!indexes.containsKey(index) && !filled.equals(fields)) {
+        return;
+      }
+      List<IndexedField> constant =
+          filled.stream().filter(field -> !before.defaultsToValue(field.path())).toList();
+      List<IndexedField> others =
+          fields.stream().filter(field -> !constant.contains(field)).toList();
+      boolean isSafe =
+          unique.values().stream().anyMatch(others::containsAll)
+              || row.leaves(List.of(keyField())).stream()
+                  .allMatch(path -> others.contains(new IndexedField(path, false)))
+              || others.stream()
+                  .map(IndexedField::path)
+                  .anyMatch(path -> row.hasDefault(path) && !before.hasDefault(path)); // null
+      if (!constant.isEmpty() && !isSafe) {
+        throw new SchemaException(
+            name,
+            "the default of field "
+                + row.newestName(constant.get(0).path())
+                + " would give many rows the same value in the unique index \""
+                + index
+                + "\"; use null as the default, or drop the index");
+      }
+    });
   }
 
   public String nextIndexId() {

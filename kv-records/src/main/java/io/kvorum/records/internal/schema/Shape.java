@@ -271,13 +271,12 @@ public final class Shape {
     return Stream.concat(unmatchedFields(other), other.unmatchedFields(this))
         .map(prefix::concat)
         .findFirst()
-        .or(
-            () ->
-                fields.keySet().stream()
-                    .filter(other.fields::containsKey)
-                    .flatMap(
-                        name -> field(name).mismatchWith(other.field(name), prefix + name).stream())
-                    .findFirst());
+        .or(() ->
+            fields.keySet().stream()
+                .filter(other.fields::containsKey)
+                .flatMap(
+                    name -> field(name).mismatchWith(other.field(name), prefix + name).stream())
+                .findFirst());
   }
 
   /** The fields that the other record stores under another name, or lacks without a default. */

@@ -45,9 +45,8 @@ public final class StoredText {
       }
     } else if (node instanceof Map<?, ?> record) {
       String prefix = field.isEmpty() ? "" : field + ".";
-      shape.fields.forEach(
-          (stored, inner) ->
-              check(name, prefix + shape.newestName(List.of(stored)), inner, record.get(stored)));
+      shape.fields.forEach((stored, inner) ->
+          check(name, prefix + shape.newestName(List.of(stored)), inner, record.get(stored)));
     }
   }
 }

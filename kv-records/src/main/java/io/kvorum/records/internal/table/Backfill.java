@@ -89,20 +89,19 @@ public final class Backfill {
   private BackfillState begin() {
     KeyRange present = loop.read(scan::presentRows);
     List<KeyRange> rest = present.isEmpty() ? List.of() : List.of(present);
-    return loop.commit(
-        (tx, step) -> {
-          BackfillState state = stateIn(tx);
-          if (state == null) {
-            state = new BackfillState(0, rest);
-            tx.put(stateKey, state.bytes());
-          }
-          return state;
-        });
+    return loop.commit((tx, step) -> {
+      BackfillState state = stateIn(tx);
+      if (state == null) {
+        state = new BackfillState(0, rest);
+        tx.put(stateKey, state.bytes());
+      }
+      return state;
+    });
   }
 
   /** Refuses a table that is closed or deleted, or that lacks rows. */
   private @Nullable BackfillState stateIn(Transaction tx) {
-    List<KeyValue> unused = tx.getAll(List.of(stateKey, table.schemaKey)); // in one request
+    var _ = tx.getAll(List.of(stateKey, table.schemaKey)); // in one request
     table.schema.read(tx).checkHasAllRows();
     byte[] stored = tx.get(stateKey);
     return stored == null ? null : BackfillState.parse(stateKey, stored);

@@ -126,15 +126,14 @@ final class BuildCheck {
 
   private void rehearse(List<byte[]> rowKeys) {
     try {
-      table.kv.transact(
-          tx -> {
-            if (isBuilding(tx, false)) {
-              BuildStep step = new BuildStep(table, tx, requireNonNull(schema), index, codec, true);
-              tx.getAll(rowKeys).forEach(step::add);
-              step.writeEntries();
-            }
-            throw new Passed();
-          });
+      table.kv.transact(tx -> {
+        if (isBuilding(tx, false)) {
+          BuildStep step = new BuildStep(table, tx, requireNonNull(schema), index, codec, true);
+          tx.getAll(rowKeys).forEach(step::add);
+          step.writeEntries();
+        }
+        throw new Passed();
+      });
     } catch (Passed expected) {
       // The exception has discarded the step's writes.
     }

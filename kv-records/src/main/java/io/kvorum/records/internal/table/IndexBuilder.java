@@ -45,7 +45,7 @@ public final class IndexBuilder {
   /* Since the open, the schema may have lost a field. An index on it would fail every write. */
   private Schema register(Transaction tx, DeclaredIndex declared) {
     if (!table.schema.read(tx).indexes.containsKey(declared.name())) {
-      Schema unused = table.schema.readToWrite(tx);
+      var _ = table.schema.readToWrite(tx);
     }
     return table.schema.change(tx, declared::register);
   }
@@ -53,21 +53,20 @@ public final class IndexBuilder {
   /** Drops an index if it exists and meets the condition. */
   public boolean drop(String name, Predicate<Index> condition) {
     boolean isDropped =
-        kv.transact(
-            tx -> {
-              Index index = table.schema.read(tx).indexes.get(name);
-              if (index == null || !condition.test(index)) {
-                return false;
-              }
-              tx.delete(index.progressKey());
-              table.schema.change(
-                  tx,
-                  schema -> {
-                    schema.indexes.remove(name);
-                    schema.dropped.add(index.id());
-                  });
-              return true;
-            });
+        kv.transact(tx -> {
+          Index index = table.schema.read(tx).indexes.get(name);
+          if (index == null || !condition.test(index)) {
+            return false;
+          }
+          tx.delete(index.progressKey());
+          table.schema.change(
+              tx,
+              schema -> {
+                schema.indexes.remove(name);
+                schema.dropped.add(index.id());
+              });
+          return true;
+        });
     deleteDropped();
     return isDropped;
   }

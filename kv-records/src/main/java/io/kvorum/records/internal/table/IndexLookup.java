@@ -55,10 +55,9 @@ public final class IndexLookup implements ListingIndex {
     Index index =
         declared
             .readyIn(schema.lastSeen())
-            .or(
-                () ->
-                    declared.readyIn(
-                        tx == null ? schema.parse(table.kv.get(table.schemaKey)) : schema.read(tx)))
+            .or(() ->
+                declared.readyIn(
+                    tx == null ? schema.parse(table.kv.get(table.schemaKey)) : schema.read(tx)))
             .orElseThrow(() -> dropped(table, declared.name()));
     return new IndexLookup(
         table, declared::encode, i -> declared.types().get(i).scalar(), codec::parse, index);

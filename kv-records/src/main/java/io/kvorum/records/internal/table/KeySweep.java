@@ -33,15 +33,14 @@ record KeySweep(RowStore table) {
       KeyRange left = rest;
       List<KeyValue> page = loop.read(() -> scan.page(left, loop.size()).rows());
       byte[] last =
-          loop.commit(
-              (tx, step) -> {
-                if (page.isEmpty() || !condition.test(tx)) {
-                  return null;
-                }
-                List<KeyValue> leading = step.admit(page, entry -> entry.key().length);
-                leading.forEach(entry -> write.accept(tx, entry.key()));
-                return leading.get(leading.size() - 1).key();
-              });
+          loop.commit((tx, step) -> {
+            if (page.isEmpty() || !condition.test(tx)) {
+              return null;
+            }
+            List<KeyValue> leading = step.admit(page, entry -> entry.key().length);
+            leading.forEach(entry -> write.accept(tx, entry.key()));
+            return leading.get(leading.size() - 1).key();
+          });
       rest = last == null ? null : KeyRange.of(KeyRange.only(last).end(), all.end());
     }
     loop.finished();

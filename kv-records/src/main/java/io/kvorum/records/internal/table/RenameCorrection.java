@@ -205,19 +205,18 @@ public final class RenameCorrection {
       return;
     }
     try {
-      kv.transact(
-          tx -> {
-            if (holdsLease(tx)) {
-              tx.delete(leaseKey);
-            }
-            byte[] stored = tx.get(Schema.key(table));
-            Schema schema = stored == null ? null : Schema.parse(table, stored).checkOpen();
-            if (schema != null && isAbandoned(tx, schema)) {
-              schema.resume();
-              schema.writeIfChanged(tx);
-            }
-            return null;
-          });
+      kv.transact(tx -> {
+        if (holdsLease(tx)) {
+          tx.delete(leaseKey);
+        }
+        byte[] stored = tx.get(Schema.key(table));
+        Schema schema = stored == null ? null : Schema.parse(table, stored).checkOpen();
+        if (schema != null && isAbandoned(tx, schema)) {
+          schema.resume();
+          schema.writeIfChanged(tx);
+        }
+        return null;
+      });
     } catch (RuntimeException e) {
       failure.addSuppressed(e);
     }

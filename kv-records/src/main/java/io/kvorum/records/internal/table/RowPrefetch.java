@@ -60,10 +60,9 @@ public final class RowPrefetch {
           tx,
           () ->
               leading.stream()
-                  .flatMap(
-                      row ->
-                          Stream.ofNullable(tx.get(table.rowKey(row.primaryKey())))
-                              .flatMap(stored -> guessKeysToRead(row, stored))));
+                  .flatMap(row ->
+                      Stream.ofNullable(tx.get(table.rowKey(row.primaryKey())))
+                          .flatMap(stored -> guessKeysToRead(row, stored))));
     }
     return fetched;
   }
@@ -78,12 +77,9 @@ public final class RowPrefetch {
         () ->
             rows.get()
                 .filter(row -> !row.isLarge())
-                .flatMap(
-                    row ->
-                        guessKeysToRead(
-                            table.primaryKey(row.key()),
-                            () -> parser.apply(row.value()),
-                            () -> null)));
+                .flatMap(row ->
+                    guessKeysToRead(
+                        table.primaryKey(row.key()), () -> parser.apply(row.value()), () -> null)));
   }
 
   /** The index entries that these changes must read. */

@@ -122,11 +122,10 @@ final class RowScan {
       long now = System.nanoTime();
       boolean isDue = now - lastHeartbeat >= HEARTBEAT_NANOS;
       boolean goesOn =
-          loop.commit(
-              (tx, step) -> {
-                step.admit(page.rows(), row -> 0);
-                return condition.holds(tx, isDue);
-              });
+          loop.commit((tx, step) -> {
+            step.admit(page.rows(), row -> 0);
+            return condition.holds(tx, isDue);
+          });
       if (!goesOn) {
         return false;
       }

@@ -115,7 +115,7 @@ public final class TableMigration implements Migration {
               backfillOf(state),
               (tx, row) -> {
                 require(tx, state);
-                String unused = ofOldRows.reconcile(tx, row.key());
+                var _ = ofOldRows.reconcile(tx, row.key());
               })
           .run();
     } catch (KvException e) {
@@ -163,7 +163,7 @@ public final class TableMigration implements Migration {
             KeyRange.prefix(Description.backfillKey(target.name, "")))) {
       new KeySweep(target).inSteps(keys, tx -> stateIn(tx).equals(state), Transaction::delete);
     }
-    MigrationState unused = advance(state, Phase.DECLARED);
+    var _ = advance(state, Phase.DECLARED);
   }
 
   private MigrationState beginRollback(Transaction tx) {
@@ -209,17 +209,16 @@ public final class TableMigration implements Migration {
 
   /** Returns the stored state, which is the next one unless another call has come first. */
   private MigrationState advance(MigrationState expected, Phase next) {
-    return kv.transact(
-        tx -> {
-          MigrationState state = stateIn(tx);
-          boolean isShared = isShared(tx, state);
-          if (!state.equals(expected)) {
-            return state;
-          } else if (next == Phase.READY && !isShared) {
-            throw parted(state);
-          }
-          return store(tx, state.in(next), isShared);
-        });
+    return kv.transact(tx -> {
+      MigrationState state = stateIn(tx);
+      boolean isShared = isShared(tx, state);
+      if (!state.equals(expected)) {
+        return state;
+      } else if (next == Phase.READY && !isShared) {
+        throw parted(state);
+      }
+      return store(tx, state.in(next), isShared);
+    });
   }
 
   private MigrationState store(Transaction tx, MigrationState state, boolean alsoInSource) {

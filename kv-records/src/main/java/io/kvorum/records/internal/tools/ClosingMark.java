@@ -41,14 +41,13 @@ final class ClosingMark {
 
   /** Stores a schema with this mark, if the stored value is the expected one. */
   void take(Predicate<byte @Nullable []> expected, Schema schema) {
-    replace(
-        stored -> {
-          if (!expected.test(stored)) {
-            throw new SchemaException(
-                name, "the schema has changed while this command was running; run it again");
-          }
-          return on(schema);
-        });
+    replace(stored -> {
+      if (!expected.test(stored)) {
+        throw new SchemaException(
+            name, "the schema has changed while this command was running; run it again");
+      }
+      return on(schema);
+    });
   }
 
   /** The bytes of a schema with this mark. */
@@ -70,11 +69,10 @@ final class ClosingMark {
 
   /** Gives the closed table this schema, and repairs its indexes. Returns the number of rows. */
   long repair(Schema schema, Defect.Listener listener) {
-    replace(
-        stored -> {
-          check(stored);
-          return on(schema);
-        });
+    replace(stored -> {
+      check(stored);
+      return on(schema);
+    });
     return new IndexCheck(kv, schema, this::check, true, listener).run();
   }
 
@@ -86,17 +84,16 @@ final class ClosingMark {
   private long replace(Function<byte @Nullable [], byte @Nullable []> change) {
     byte[] key = Schema.key(name);
     AtomicLong commitTs = new AtomicLong();
-    kv.transact(
-        tx -> {
-          byte[] value = change.apply(tx.get(key));
-          if (value == null) {
-            tx.delete(key);
-          } else {
-            tx.put(key, value);
-          }
-          tx.onCommit(commit -> commitTs.set(commit.timestamp()));
-          return null;
-        });
+    kv.transact(tx -> {
+      byte[] value = change.apply(tx.get(key));
+      if (value == null) {
+        tx.delete(key);
+      } else {
+        tx.put(key, value);
+      }
+      tx.onCommit(commit -> commitTs.set(commit.timestamp()));
+      return null;
+    });
     return commitTs.get();
   }
 }

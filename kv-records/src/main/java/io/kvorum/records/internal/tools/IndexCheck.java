@@ -223,11 +223,10 @@ final class IndexCheck {
     for (List<Entry> rest = expiringLast(entries); !rest.isEmpty(); ) {
       List<Entry> waiting = rest;
       Judged judged =
-          loop.commit(
-              (tx, step) -> {
-                List<Entry> some = step.admit(waiting, entry -> longestBytes);
-                return new Judged(some.size(), new Batch(tx).judge(some));
-              });
+          loop.commit((tx, step) -> {
+            List<Entry> some = step.admit(waiting, entry -> longestBytes);
+            return new Judged(some.size(), new Batch(tx).judge(some));
+          });
       announce(judged.defects());
       rest = rest.subList(judged.entries(), rest.size());
     }
@@ -257,11 +256,10 @@ final class IndexCheck {
   /* A build that is left unfinished must start again: it may have passed rows that came later. */
   private byte[] completeBuilds(Transaction tx) {
     Schema current = reread.apply(tx.get(store.schemaKey));
-    current.indexes.replaceAll(
-        (name, index) ->
-            index.equals(schema.indexes.get(name)) && !incomplete.contains(name)
-                ? index.ready()
-                : index);
+    current.indexes.replaceAll((name, index) ->
+        index.equals(schema.indexes.get(name)) && !incomplete.contains(name)
+            ? index.ready()
+            : index);
     tx.scan(Index.allProgressKeys(schema.name), BATCH_KEYS)
         .forEach(progress -> tx.delete(progress.key()));
     return current.writeIfChanged(tx);
@@ -405,10 +403,9 @@ final class IndexCheck {
 
     private void fetch(Stream<byte[]> keys) {
       List<byte[]> wanted =
-          keys.filter(
-                  key ->
-                      key.length <= MvccStore.MAX_KEY_BYTES
-                          && !values.containsKey(ByteBuffer.wrap(key)))
+          keys.filter(key ->
+                  key.length <= MvccStore.MAX_KEY_BYTES
+                      && !values.containsKey(ByteBuffer.wrap(key)))
               .toList();
       if (!wanted.isEmpty()) {
         wanted.forEach(key -> values.put(ByteBuffer.wrap(key), null));

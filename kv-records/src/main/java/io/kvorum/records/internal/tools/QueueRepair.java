@@ -142,14 +142,13 @@ final class QueueRepair {
                   .map(snapshot::located)
                   .map(dead -> new Located(dead.path(), dead.ticket(), null, null)),
               snapshot.tickets())
-          .forEach(
-              job -> {
-                boolean hasPayload = isDead(job) || payloads.contains(job.ticket().position());
-                if (!hasPayload || jobs.putIfAbsent(job.ticket().id(), job) != null) {
-                  lostJobs.add(job.ticket().id());
-                  corrections.add(tx -> take(tx, job));
-                }
-              });
+          .forEach(job -> {
+            boolean hasPayload = isDead(job) || payloads.contains(job.ticket().position());
+            if (!hasPayload || jobs.putIfAbsent(job.ticket().id(), job) != null) {
+              lostJobs.add(job.ticket().id());
+              corrections.add(tx -> take(tx, job));
+            }
+          });
       jobs.keySet().forEach(lostJobs::remove);
     }
 
@@ -162,12 +161,11 @@ final class QueueRepair {
                 JobTicket.idOf(position), JobTicket.millisOf(position), true, 0, true, null);
         Located job = jobs.get(ticket.id());
         if (ids.add(ticket.id())) {
-          corrections.add(
-              tx -> {
-                if (!isOrdered || !queue.bury(tx, ticket, UNORDERED, null)) {
-                  tx.put(queue.laneKey(ticket), ticket.bytes());
-                }
-              });
+          corrections.add(tx -> {
+            if (!isOrdered || !queue.bury(tx, ticket, UNORDERED, null)) {
+              tx.put(queue.laneKey(ticket), ticket.bytes());
+            }
+          });
         } else if (job == null || isDead(job) || !job.ticket().position().equals(position)) {
           corrections.add(tx -> tx.delete(queue.payloadKey(ticket)));
         }
@@ -227,15 +225,14 @@ final class QueueRepair {
       for (String key : keys) {
         byte[] tail = wanted.containsKey(key) ? wanted.get(key).getBytes(UTF_8) : null;
         if (!Arrays.equals(tail, stored.get(key))) {
-          corrections.add(
-              tx -> {
-                checkUnchanged(Arrays.equals(tx.get(queue.key(TAIL + key)), stored.get(key)));
-                if (tail == null) {
-                  tx.delete(queue.key(TAIL + key));
-                } else {
-                  tx.put(queue.key(TAIL + key), tail);
-                }
-              });
+          corrections.add(tx -> {
+            checkUnchanged(Arrays.equals(tx.get(queue.key(TAIL + key)), stored.get(key)));
+            if (tail == null) {
+              tx.delete(queue.key(TAIL + key));
+            } else {
+              tx.put(queue.key(TAIL + key), tail);
+            }
+          });
         }
       }
     }
@@ -243,16 +240,14 @@ final class QueueRepair {
     /** Corrects details, counters and recurring jobs. */
     private void bookkeeping() {
       Map<String, byte[]> details = read(DETAILS, KeyValue::value);
-      details.forEach(
-          (id, spare) -> {
-            if (!jobs.containsKey(id)) {
-              corrections.add(
-                  tx -> {
-                    checkUnchanged(Arrays.equals(tx.get(queue.key(DETAILS + id)), spare));
-                    tx.delete(queue.key(DETAILS + id));
-                  });
-            }
+      details.forEach((id, spare) -> {
+        if (!jobs.containsKey(id)) {
+          corrections.add(tx -> {
+            checkUnchanged(Arrays.equals(tx.get(queue.key(DETAILS + id)), spare));
+            tx.delete(queue.key(DETAILS + id));
           });
+        }
+      });
       for (Located job : jobs.values()) {
         JobTicket ticket = job.ticket();
         byte[] stored = details.get(ticket.id());
@@ -261,12 +256,11 @@ final class QueueRepair {
                 ? JobDetails.parse(stored).dueMillis() == ticket.dueMillis()
                 : !ticket.mayHaveDetails() || (!ticket.isMarked() && JobIds.isLegacy(ticket.id()));
         if (!canBeFound && !isDead(job)) {
-          corrections.add(
-              tx -> {
-                read(tx, job);
-                byte[] key = queue.detailsKey(ticket);
-                tx.put(key, JobDetails.parse(tx.get(key)).at(job.path(), ticket).bytes());
-              });
+          corrections.add(tx -> {
+            read(tx, job);
+            byte[] key = queue.detailsKey(ticket);
+            tx.put(key, JobDetails.parse(tx.get(key)).at(job.path(), ticket).bytes());
+          });
         }
       }
       count(JOB, payloads.size());
@@ -297,12 +291,11 @@ final class QueueRepair {
     }
 
     private void move(Located job, byte[] to) {
-      corrections.add(
-          tx -> {
-            take(tx, job);
-            checkUnchanged(!tx.exists(to));
-            tx.put(to, job.ticket().bytes());
-          });
+      corrections.add(tx -> {
+        take(tx, job);
+        checkUnchanged(!tx.exists(to));
+        tx.put(to, job.ticket().bytes());
+      });
     }
 
     private void take(Transaction tx, Located job) {
@@ -320,9 +313,8 @@ final class QueueRepair {
       Map<String, T> found = new TreeMap<>();
       snapshot
           .entries(prefix)
-          .forEach(
-              each ->
-                  found.put(queue.path(each.key()).substring(prefix.length()), value.apply(each)));
+          .forEach(each ->
+              found.put(queue.path(each.key()).substring(prefix.length()), value.apply(each)));
       return found;
     }
 

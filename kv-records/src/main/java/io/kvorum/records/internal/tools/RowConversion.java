@@ -76,14 +76,13 @@ final class RowConversion {
       String stored =
           shape
               .storedName(name)
-              .orElseThrow(
-                  () ->
-                      new FieldException(
-                          prefix + name,
-                          "does not exist; the fields are "
-                              + shape.describeFields().stream()
-                                  .map(Description.Field::name)
-                                  .collect(Collectors.joining(", "))));
+              .orElseThrow(() ->
+                  new FieldException(
+                      prefix + name,
+                      "does not exist; the fields are "
+                          + shape.describeFields().stream()
+                              .map(Description.Field::name)
+                              .collect(Collectors.joining(", "))));
       String twin = givenNames.put(stored, name);
       if (twin != null) {
         throw new FieldException(
@@ -91,25 +90,24 @@ final class RowConversion {
       }
     }
     Map<String, Object> record = new LinkedHashMap<>(old);
-    shape.fields.forEach(
-        (stored, field) -> {
-          String given = givenNames.get(stored);
-          if (given != null && field.type != null) {
-            record.put(
-                stored,
-                toStored(
-                    field,
-                    input.get(given),
-                    old.getOrDefault(stored, field.defaultValue),
-                    prefix.isEmpty() ? given : prefix + given));
-          } else if (!old.containsKey(stored)) {
-            record.put(
-                stored,
-                field.hasDefault
-                    ? field.defaultValue
-                    : toStored(field, null, null, prefix + shape.newestName(List.of(stored))));
-          }
-        });
+    shape.fields.forEach((stored, field) -> {
+      String given = givenNames.get(stored);
+      if (given != null && field.type != null) {
+        record.put(
+            stored,
+            toStored(
+                field,
+                input.get(given),
+                old.getOrDefault(stored, field.defaultValue),
+                prefix.isEmpty() ? given : prefix + given));
+      } else if (!old.containsKey(stored)) {
+        record.put(
+            stored,
+            field.hasDefault
+                ? field.defaultValue
+                : toStored(field, null, null, prefix + shape.newestName(List.of(stored))));
+      }
+    });
     return record;
   }
 
@@ -128,15 +126,13 @@ final class RowConversion {
       Shape shape, Map<String, Object> input, Map<String, Object> old, String path) {
     String keyType = requireNonNull(shape.keyType());
     Map<String, Object> map = new LinkedHashMap<>();
-    input.forEach(
-        (given, value) -> {
-          String key =
-              requireNonNull(Scalar.named(keyType)).print(parse(keyType, shape, given, path));
-          if (map.containsKey(key)) {
-            throw new FieldException(path, "has the key " + quoted(key) + " twice");
-          }
-          map.put(key, toStored(requireNonNull(shape.element), value, old.get(key), path));
-        });
+    input.forEach((given, value) -> {
+      String key = requireNonNull(Scalar.named(keyType)).print(parse(keyType, shape, given, path));
+      if (map.containsKey(key)) {
+        throw new FieldException(path, "has the key " + quoted(key) + " twice");
+      }
+      map.put(key, toStored(requireNonNull(shape.element), value, old.get(key), path));
+    });
     return map;
   }
 

@@ -442,13 +442,10 @@ public final class Rows {
     public String keyText() {
       try {
         return keys.decode(key())
-            .orElseGet(
-                () ->
-                    parse(
-                        tree ->
-                            Json.text(
-                                RowConversion.fromStored(
-                                    schema.row.field(keyField), tree.get(keyField)))));
+            .orElseGet(() ->
+                parse(tree ->
+                    Json.text(
+                        RowConversion.fromStored(schema.row.field(keyField), tree.get(keyField)))));
       } catch (CodecException damaged) {
         return keys.show(key());
       }
@@ -519,12 +516,11 @@ public final class Rows {
       Parsed known = parsed;
       if (known == null) {
         known =
-            parse(
-                tree ->
-                    new Parsed(
-                        tree,
-                        Collections.unmodifiableMap(
-                            Json.object(RowConversion.fromStored(schema.row, tree)))));
+            parse(tree ->
+                new Parsed(
+                    tree,
+                    Collections.unmodifiableMap(
+                        Json.object(RowConversion.fromStored(schema.row, tree)))));
         parsed = known;
       }
       return known;

@@ -156,11 +156,10 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
     Instant since = now.minus(IDLE_BUILD);
     return schema(table.name(), false).stream()
         .flatMap(schema -> schema.indexes.values().stream())
-        .filter(
-            index ->
-                !index.isReady()
-                    && !wasWritten(index.progressKey(), since)
-                    && !wasWritten(Schema.key(table.name()), since))
+        .filter(index ->
+            !index.isReady()
+                && !wasWritten(index.progressKey(), since)
+                && !wasWritten(Schema.key(table.name()), since))
         .map(Index::name)
         .toList();
   }

@@ -59,15 +59,14 @@ class WorkPlanTest {
     JobDetails details = new JobDetails(0, "", Map.of(), "", null, losses, 0, 0);
     round
         .claims()
-        .forEach(
-            (id, claim) ->
-                claimed.add(
-                    new Claimed(
-                        claim,
-                        new JobTicket(id, 0, false, 0, false, null),
-                        new byte[payloadBytes],
-                        details,
-                        1)));
+        .forEach((id, claim) ->
+            claimed.add(
+                new Claimed(
+                    claim,
+                    new JobTicket(id, 0, false, 0, false, null),
+                    new byte[payloadBytes],
+                    details,
+                    1)));
     now += 10 * MILLI;
     plan.committed(round, new Answer(storedRound, claimed, round.isLeaving()), now);
     plan.succeeded(now, true);

@@ -111,7 +111,7 @@ public final class BoundedOpen {
   private static long computedNanos(Thread thread, long begin) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     boolean counted = threads.isThreadCpuTimeSupported() && threads.isThreadCpuTimeEnabled();
-    return counted ? threads.getThreadCpuTime(thread.getId()) : System.nanoTime() - begin;
+    return counted ? threads.getThreadCpuTime(thread.threadId()) : System.nanoTime() - begin;
   }
 
   private static StoreCorruptException endless(Path dir, Duration bound) {

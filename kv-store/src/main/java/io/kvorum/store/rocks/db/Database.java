@@ -149,7 +149,7 @@ public final class Database implements RecordReader, AutoCloseable {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    try (LookupCosts.Measurement unused = costs.measure(db)) {
+    try (var _ = costs.measure(db)) {
       return passed(db.get(reads, key));
     } catch (RocksDBException e) {
       throw failStop.fail("reading", e);
@@ -172,7 +172,7 @@ public final class Database implements RecordReader, AutoCloseable {
    * @return the length of the record, 0 if there is none, -1 after an error
    */
   public int warm(byte[] key) {
-    try (LookupCosts.Measurement unused = costs.measure(db)) {
+    try (var _ = costs.measure(db)) {
       return failStop.hasFailed() ? -1 : Math.max(0, db.get(reads, key, NO_ROOM));
     } catch (RocksDBException e) {
       return -1;
@@ -251,7 +251,7 @@ public final class Database implements RecordReader, AutoCloseable {
   /** At {@code snapshot}. */
   public byte @Nullable [] get(Snapshot snapshot, byte[] key) {
     try (ReadOptions options = new ReadOptions().setSnapshot(snapshot);
-        LookupCosts.Measurement unused = costs.measure(db)) {
+        var _ = costs.measure(db)) {
       return passed(db.get(options, key));
     } catch (RocksDBException e) {
       throw failStop.fail("reading", e);

@@ -145,7 +145,7 @@ final class NativeHeap {
       LOG.warn(
           "this JVM cannot return unused native memory ({}), so the process may outgrow"
               + " memoryBudget; {}",
-          // Without that module, JDK 17 offers none of its diagnostic commands.
+          // Without that module, the JDK offers none of its diagnostic commands.
           Platform.HAS_FLIGHT_RECORDER ? e.toString() : "it lacks the module jdk.jfr",
           ADVICE);
       return -1;
@@ -157,7 +157,7 @@ final class NativeHeap {
     static long run() throws Exception {
       MBeanServer server = ManagementFactory.getPlatformMBeanServer();
       ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
-      var unused = server.getMBeanInfo(commands); // slow at first, but it pauses nobody else
+      var _ = server.getMBeanInfo(commands); // slow at first, but it pauses nobody else
       long start = System.nanoTime();
       server.invoke(commands, "systemTrimNativeHeap", null, null);
       return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);

@@ -112,14 +112,13 @@ public final class Prefetcher implements AutoCloseable {
 
   private boolean tryExecute(Runnable work, Runnable afterwards) {
     try {
-      threads.execute(
-          () -> {
-            try {
-              work.run();
-            } finally {
-              afterwards.run();
-            }
-          });
+      threads.execute(() -> {
+        try {
+          work.run();
+        } finally {
+          afterwards.run();
+        }
+      });
       return true;
     } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
       return false;
@@ -149,7 +148,7 @@ public final class Prefetcher implements AutoCloseable {
   public void close() {
     threads.shutdown();
     try {
-      boolean unused = threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+      var _ = threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the threads end by themselves
     }
@@ -184,7 +183,7 @@ public final class Prefetcher implements AutoCloseable {
       lanes.incrementAndGet();
       try {
         spread(all.subList(0, Math.min(all.size(), JOB_KEYS)), KEYS_PER_LANE);
-        boolean unused = lastRead.await(JOIN_SECONDS, TimeUnit.SECONDS);
+        var _ = lastRead.await(JOIN_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // its own lookups go on
       } finally {

@@ -125,7 +125,7 @@ public final class RecordIterator implements AutoCloseable {
 
   /** Copies as much of the value as fits. */
   public void beginningOfValue(byte[] into) {
-    int unused = working().value(into);
+    var _ = working().value(into);
   }
 
   /** The length of the value, which is not copied. */

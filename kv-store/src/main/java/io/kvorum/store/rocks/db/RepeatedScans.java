@@ -45,6 +45,7 @@ final class RepeatedScans {
           : new Head(database, b, a);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     boolean overlaps(Head other) {
       return database == other.database
           && Arrays.compareUnsigned(low, other.high) <= 0

@@ -47,7 +47,7 @@ public final class RocksLibrary {
 
   /** Recovery after a crash relies on this version's behaviour, see kv-store/README.md. */
   private static final RequiredLibrary REQUIRED =
-      new RequiredLibrary("org.rocksdb", "rocksdbjni", "11.8.1");
+      new RequiredLibrary("org.rocksdb", "rocksdbjni", "11.14.0");
 
   private RocksLibrary() {}
 

@@ -3,7 +3,6 @@ package io.kvorum.store.rocks.db;
 
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.internal.call.Daemons;
-import io.kvorum.api.internal.call.Mutex;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -71,7 +70,7 @@ final class SharedMemtables {
   /** The part of one database. */
   final class Share {
 
-    private final Mutex mutex = new Mutex();
+    private final Object mutex = new Object();
     private final Memtable memtable;
     private final long emptyBytes;
     private final AtomicLong unmeasured = new AtomicLong();
@@ -108,7 +107,7 @@ final class SharedMemtables {
     }
 
     private void evict() {
-      try (var alone = mutex.hold()) {
+      synchronized (mutex) {
         if (hasLeft) {
           return;
         }
@@ -128,7 +127,7 @@ final class SharedMemtables {
 
     /** Waits for a flush that is under way. Afterwards the database can be closed. */
     void leave() {
-      try (var alone = mutex.hold()) {
+      synchronized (mutex) {
         hasLeft = true;
         shares.remove(this);
       }

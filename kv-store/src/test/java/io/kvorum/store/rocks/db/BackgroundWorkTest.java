@@ -151,15 +151,14 @@ class BackgroundWorkTest {
       db = RocksDB.open(options.setRateLimiter(limiter), dir.toString());
       CountDownLatch begun = new CountDownLatch(1);
       merge =
-          CompletableFuture.runAsync(
-              () -> {
-                begun.countDown();
-                try {
-                  db.compactRange();
-                } catch (RocksDBException e) {
-                  // the close ends it
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            begun.countDown();
+            try {
+              db.compactRange();
+            } catch (RocksDBException e) {
+              // the close ends it
+            }
+          });
       begun.await();
       Awaitility.await().until(() -> db.getLongProperty("rocksdb.num-running-compactions") > 0);
     }

@@ -74,7 +74,7 @@ final class BatchRecordsTest {
     for (byte[] key : List.of(new byte[] {1}, new byte[] {2}, new byte[] {2, 9}, new byte[] {3})) {
       before.put(key, new byte[] {5});
     }
-    List<String> unused = written(before);
+    var _ = written(before);
     expected.add(text(new byte[] {1}, new byte[] {5}));
     put(new byte[] {2, 2}, value);
     records.deleteRange(new byte[] {2}, new byte[] {3});

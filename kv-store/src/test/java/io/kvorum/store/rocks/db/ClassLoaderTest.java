@@ -21,11 +21,10 @@ final class ClassLoaderTest {
     WeakReference<ClassLoader> application = deployAndUndeploy();
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () -> {
-              System.gc();
-              return application.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return application.get() == null;
+        });
   }
 
   private WeakReference<ClassLoader> deployAndUndeploy() throws Exception {

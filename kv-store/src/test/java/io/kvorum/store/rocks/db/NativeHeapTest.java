@@ -122,9 +122,7 @@ final class NativeHeapTest {
   void aRuntimeNeedsTheModulesThatTheManualLists(@TempDir Path dir) throws Exception {
     String modules = "java.se,jdk.unsupported,jdk.management";
     assertThat(outputOfGrowing(dir, modules + ",jdk.jfr", "8")).doesNotContain("cannot return");
-    if (Runtime.version().feature() == 17) {
-      assertThat(outputOfGrowing(dir, modules, "8")).contains("it lacks the module jdk.jfr");
-    }
+    assertThat(outputOfGrowing(dir, modules, "8")).contains("it lacks the module jdk.jfr");
   }
 
   @Test
@@ -166,7 +164,7 @@ final class NativeHeapTest {
       ThreadMXBean threads = ManagementFactory.getThreadMXBean();
       long started = threads.getTotalStartedThreadCount();
       NativeHeap.OF_PROCESS.trimIfGrownBy(1 << 20);
-      var unused = ByteBuffer.allocateDirect(16 << 20);
+      var _ = ByteBuffer.allocateDirect(16 << 20);
       NativeHeap.OF_PROCESS.trimIfGrownBy(1 << 20);
       boolean hasBegun = threads.getTotalStartedThreadCount() > started;
       for (Thread thread : Thread.getAllStackTraces().keySet()) {

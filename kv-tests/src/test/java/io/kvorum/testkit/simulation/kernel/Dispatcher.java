@@ -123,12 +123,7 @@ final class Dispatcher extends JdkHooks {
   }
 
   @Nullable SimThread find(Thread thread) {
-    return threads.get(idOf(thread));
-  }
-
-  @SuppressWarnings("deprecation") // JDK 17 has no threadId
-  static long idOf(Thread thread) {
-    return thread.getId();
+    return threads.get(thread.threadId());
   }
 
   // Time and tasks
@@ -374,7 +369,7 @@ final class Dispatcher extends JdkHooks {
         fail(e);
       }
       JdkHooks.turn = null;
-      boolean unused = Thread.interrupted();
+      var _ = Thread.interrupted();
       self.task = null;
       self.hasPermit = false;
       SimThread next = next(self);
@@ -388,7 +383,7 @@ final class Dispatcher extends JdkHooks {
 
   private SimThread register(Thread thread, SimProcess process, boolean isCarrier) {
     SimThread simulated = new SimThread(++threadCount, thread, process, isCarrier);
-    threads.put(idOf(thread), simulated);
+    threads.put(thread.threadId(), simulated);
     return simulated;
   }
 
@@ -463,7 +458,7 @@ final class Dispatcher extends JdkHooks {
   protected void onExit() {
     SimThread self = running;
     JdkHooks.turn = null;
-    threads.remove(idOf(self.thread));
+    threads.remove(self.thread.threadId());
     for (SimThread other : self.joiners) {
       if (other.wait == Wait.JOIN && other.awaited == self) {
         wake(other);

@@ -4,8 +4,6 @@ package io.kvorum.testkit.simulation.kernel;
 import static org.objectweb.asm.Opcodes.ALOAD;
 import static org.objectweb.asm.Opcodes.ASM9;
 import static org.objectweb.asm.Opcodes.DUP;
-import static org.objectweb.asm.Opcodes.FDIV;
-import static org.objectweb.asm.Opcodes.FSUB;
 import static org.objectweb.asm.Opcodes.F_SAME;
 import static org.objectweb.asm.Opcodes.GETSTATIC;
 import static org.objectweb.asm.Opcodes.ICONST_0;
@@ -46,9 +44,7 @@ final class JdkRewriter extends ClassVisitor {
   static boolean applies(String name) {
     return (name.startsWith("java/util/concurrent/") && !name.contains("/atomic/"))
         || name.startsWith("java/util/ImmutableCollections$")
-        || name.equals("java/lang/Thread")
-        || name.equals("java/util/HashMap")
-        || name.equals("java/util/HashSet");
+        || name.equals("java/lang/Thread");
   }
 
   /** The new bytes; null if nothing changes. */
@@ -161,14 +157,6 @@ final class JdkRewriter extends ClassVisitor {
         hook("nextSeed", "(J)J");
       }
       super.visitInsn(opcode);
-      // JDK 17 sizes a copy as size / load + 1. Later JDKs round up, and get a smaller table.
-      if (opcode == FDIV
-          && (method.equals("putMapEntries")
-              || (method.equals("<init>") && owner.equals("java/util/HashSet")))) {
-        mv.visitLdcInsn(0.01f);
-        mv.visitInsn(FSUB);
-        isChanged = true;
-      }
     }
 
     @Override

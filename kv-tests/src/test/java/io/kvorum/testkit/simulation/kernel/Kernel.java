@@ -137,7 +137,7 @@ public final class Kernel {
   public SimProcess process(String name) {
     return processes.computeIfAbsent(
         name,
-        unused ->
+        _ ->
             new SimProcess(
                 dispatcher, name, processes.size(), new SeededRandom(processSeeds.nextLong())));
   }
@@ -197,7 +197,7 @@ public final class Kernel {
 
   /** Lists a rare path, which some seed of a long run must {@link #count}. */
   public void expect(String what) {
-    long[] unused = counter(what);
+    var _ = counter(what);
   }
 
   /**
@@ -266,7 +266,7 @@ public final class Kernel {
   }
 
   private long[] counter(String what) {
-    return counts.computeIfAbsent(what, unused -> new long[1]);
+    return counts.computeIfAbsent(what, _ -> new long[1]);
   }
 
   private void runMain(Consumer<Kernel> main) {

@@ -80,6 +80,7 @@ final class Monitors {
     wake(waiting, monitor, most);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void wake(List<SimThread> threads, Object monitor, int most) {
     for (int i = 0, woken = 0; i < threads.size() && woken < most; i++) {
       if (threads.get(i).awaited == monitor) {
@@ -115,6 +116,7 @@ final class Monitors {
     return index < 0 ? null : owners[index];
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private int indexOf(@Nullable Object monitor) {
     int index = size - 1;
     while (index >= 0 && held[index] != monitor) {

@@ -37,10 +37,9 @@ final class MutationSites {
   /** These hooks stand for a call that the product has made. */
   private static final Set<String> REPLACED =
       Arrays.stream(Hooks.class.getDeclaredMethods())
-          .filter(
-              hook ->
-                  hook.isAnnotationPresent(Hooks.Static.class)
-                      || hook.isAnnotationPresent(Hooks.Virtual.class))
+          .filter(hook ->
+              hook.isAnnotationPresent(Hooks.Static.class)
+                  || hook.isAnnotationPresent(Hooks.Virtual.class))
           .map(hook -> hook.getName())
           .collect(Collectors.toSet());
 

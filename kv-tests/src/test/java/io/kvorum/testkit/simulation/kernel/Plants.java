@@ -76,7 +76,7 @@ public final class Plants {
         Agent.rewrite(method.owner());
       } else if (words.size() == 2 && words.get(0).equals("mutant")) {
         MUTANTS.add(Mutant.parse(words.get(1)));
-        var unused = Mutation.use(MUTANTS, true);
+        var _ = Mutation.use(MUTANTS, true);
       } else if (!line.matches("edit \\S+|[-+#].*|")) {
         throw new IllegalArgumentException("there is no plant \"" + line + "\"");
       }

@@ -21,7 +21,7 @@ final class Probes {
       ProductMethod method = ProductMethod.parse(name);
       ADDED.add(what + " at " + name);
       BY_METHOD
-          .computeIfAbsent(method.owner() + "." + method.name(), unused -> new ArrayList<>())
+          .computeIfAbsent(method.owner() + "." + method.name(), _ -> new ArrayList<>())
           .add(what);
       Agent.rewrite(method.owner());
     }

@@ -116,10 +116,9 @@ public final class SeedRunner {
   }
 
   private boolean printSums(long nanos) {
-    sums.forEach(
-        (what, sum) ->
-            System.out.printf(
-                Locale.ROOT, "%12d in %3d seeds: %s%n", sum, reachingSeeds.get(what), what));
+    sums.forEach((what, sum) ->
+        System.out.printf(
+            Locale.ROOT, "%12d in %3d seeds: %s%n", sum, reachingSeeds.get(what), what));
     double cpuSeconds =
         ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ofNanos(nanos)).toMillis()
             / 1e3;

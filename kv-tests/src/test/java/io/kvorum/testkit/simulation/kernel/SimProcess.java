@@ -95,12 +95,12 @@ public final class SimProcess {
 
   /** As {@link #after}, for a task that is never cancelled. */
   public void later(long nanos, Runnable task) {
-    Future<?> unused = after(nanos, task);
+    var _ = after(nanos, task);
   }
 
   /** Runs work that may block and be preempted, as {@link #spawn} does, but on a reused thread. */
   public void execute(Runnable work) {
-    Alarm unused = dispatcher.schedule(this, 0, work, true);
+    var _ = dispatcher.schedule(this, 0, work, true);
   }
 
   /** Holds this process's threads and tasks back, while its clocks go on. */
@@ -190,7 +190,7 @@ public final class SimProcess {
       CompletableFuture<T> future, long nanos, Runnable task) {
     if (!future.isDone()) {
       Alarm alarm = dispatcher.schedule(this, nanos, task, true);
-      CompletableFuture<T> unused = future.whenComplete((value, error) -> alarm.cancel(false));
+      CompletableFuture<T> _ = future.whenComplete((value, error) -> alarm.cancel(false));
     }
     return future;
   }

@@ -30,10 +30,10 @@ final class Watchdog {
    */
   static void prepare() {
     Thread self = Thread.currentThread();
-    long unusedTime = THREADS.getThreadCpuTime(Dispatcher.idOf(self));
+    long unusedTime = THREADS.getThreadCpuTime(self.threadId());
     Thread.State unusedState = self.getState();
     try {
-      boolean unused = new CountDownLatch(1).await(1, TimeUnit.NANOSECONDS);
+      var _ = new CountDownLatch(1).await(1, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       self.interrupt();
     }
@@ -57,7 +57,7 @@ final class Watchdog {
         blocked = 0;
         continue;
       }
-      long cpu = THREADS.getThreadCpuTime(Dispatcher.idOf(holder));
+      long cpu = THREADS.getThreadCpuTime(holder.threadId());
       if (polls++ == 0) {
         cpuBefore = cpu;
       }

@@ -159,7 +159,7 @@ final class Applier {
   /** Shows the state machine an entry of a leader, which the caller appends at once. */
   void note(LogEntryProto entry) {
     if (entry.hasStateMachineLogEntry()) {
-      TransactionContext unused = machine.startTransaction(entry, RaftPeerRole.FOLLOWER);
+      var _ = machine.startTransaction(entry, RaftPeerRole.FOLLOWER);
     }
   }
 

@@ -55,7 +55,7 @@ public final class Ledger {
       return;
     }
     Kernel.current().count(ELECTED);
-    Group group = groups.computeIfAbsent(name, unused -> new Group());
+    Group group = groups.computeIfAbsent(name, _ -> new Group());
     String other = group.leaders.put(term, leader.self());
     if (other != null) {
       fail("term " + term + " of " + name + " is led by " + other + " and by " + leader.self());
@@ -68,7 +68,7 @@ public final class Ledger {
     if (where.isGone) {
       return;
     }
-    Group group = groups.computeIfAbsent(name, unused -> new Group());
+    Group group = groups.computeIfAbsent(name, _ -> new Group());
     LogEntryProto other = group.entries.putIfAbsent(entry.getIndex(), entry);
     if (other != null && !other.equals(entry)) {
       fail(

@@ -2,7 +2,6 @@
 package io.kvorum.testkit.simulation.world;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
@@ -95,7 +94,7 @@ public final class SimHost implements Environment {
 
           @Override
           public void receive(RaftMessage message) {
-            boolean unused = SimRaft.isTaken(calls, message);
+            var _ = SimRaft.isTaken(calls, message);
           }
         };
     network.listen(settings.node().bound().address(), port);
@@ -202,7 +201,7 @@ public final class SimHost implements Environment {
   private static void save(Path directory, InMemoryMvccStore store) {
     try {
       DurableFiles.deleteTree(Files.createDirectories(directory).resolve(IMAGE));
-      LogPosition unused = store.checkpoint(directory.resolve(IMAGE));
+      var _ = store.checkpoint(directory.resolve(IMAGE));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -214,12 +213,11 @@ public final class SimHost implements Environment {
    */
   public void crash() throws IOException {
     new TreeMap<>(stores)
-        .forEach(
-            (directory, store) -> {
-              if (store.syncMode() == SyncMode.SYNC) {
-                save(directory, store);
-              }
-            });
+        .forEach((directory, store) -> {
+          if (store.syncMode() == SyncMode.SYNC) {
+            save(directory, store);
+          }
+        });
     for (SimRaft raft : rafts) { // last: a store's code can stall, and the node goes on meanwhile
       raft.crash();
     }
@@ -250,11 +248,9 @@ public final class SimHost implements Environment {
             RecordInvariants::leases);
     Map<String, Long> held = new TreeMap<>();
     Kernel.current()
-        .unobserved(
-            () ->
-                kinds.forEach(
-                    (what, count) ->
-                        held.put(what, stores.values().stream().mapToLong(count).sum())));
+        .unobserved(() ->
+            kinds.forEach(
+                (what, count) -> held.put(what, stores.values().stream().mapToLong(count).sum())));
     return held;
   }
 

@@ -159,20 +159,19 @@ final class SimLeader {
 
     /** The way back for an answer. One of this term goes to {@code reading}. */
     RaftMessage.Reply<Ack> replyTo(Consumer<Ack> reading) {
-      return replica.replyTo(
-          ack -> {
-            if (isCurrent() && ack.term() > term) {
-              replica.becomeFollower(ack.term());
-            } else if (isCurrent()) {
-              matched(Replication.NONE);
-              heardNanos = replica.nanos();
-              commit = Math.max(commit, ack.commitIndex());
-              replica.heardCommits.merge(name, ack.commitIndex(), Math::max);
-              reading.accept(ack);
-              advance();
-              pass();
-            }
-          });
+      return replica.replyTo(ack -> {
+        if (isCurrent() && ack.term() > term) {
+          replica.becomeFollower(ack.term());
+        } else if (isCurrent()) {
+          matched(Replication.NONE);
+          heardNanos = replica.nanos();
+          commit = Math.max(commit, ack.commitIndex());
+          replica.heardCommits.merge(name, ack.commitIndex(), Math::max);
+          reading.accept(ack);
+          advance();
+          pass();
+        }
+      });
     }
 
     @Override
@@ -260,7 +259,7 @@ final class SimLeader {
 
     @Override
     public void matched(long index) {
-      boolean unused = replica.limit.confirmed(term, name, index);
+      var _ = replica.limit.confirmed(term, name, index);
       match = Math.max(match, index);
     }
 
@@ -473,13 +472,12 @@ final class SimLeader {
             replica.applier.read(held),
             log.membersAt(replica.commitIndex),
             members,
-            follower.replyTo(
-                ack -> {
-                  follower.matched(ack.index());
-                  if (ack.index() >= follower.next) {
-                    follower.replication.installed(ack.index());
-                  }
-                })));
+            follower.replyTo(ack -> {
+              follower.matched(ack.index());
+              if (ack.index() >= follower.next) {
+                follower.replication.installed(ack.index());
+              }
+            })));
   }
 
   private long matchOf(String voter) {
@@ -544,7 +542,7 @@ final class SimLeader {
     }
     successor = peer;
     isOrdered = false;
-    var unused = moved.whenComplete((nothing, error) -> successor = null);
+    var _ = moved.whenComplete((nothing, error) -> successor = null);
     advance();
     return true;
   }

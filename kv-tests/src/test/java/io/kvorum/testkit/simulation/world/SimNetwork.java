@@ -388,18 +388,15 @@ public final class SimNetwork {
     }
 
     private void send(Open on, Call call) {
-      on.out.send(
-          () -> {
-            var unused =
-                RpcServer.answer(call.request, on.answering)
-                    .thenAccept(
-                        bytes ->
-                            on.back.send(
-                                () -> {
-                                  unanswered.remove(call.number);
-                                  call.answer.complete(bytes);
-                                }));
-          });
+      on.out.send(() -> {
+        var _ =
+            RpcServer.answer(call.request, on.answering)
+                .thenAccept(bytes ->
+                    on.back.send(() -> {
+                      unanswered.remove(call.number);
+                      call.answer.complete(bytes);
+                    }));
+      });
     }
 
     @Override

@@ -114,14 +114,13 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
 
   /** Notes addresses from the settings or a log. */
   void meet(Map<String, String> addresses) {
-    addresses.forEach(
-        (name, address) -> {
-          String before = logged.put(name, address);
-          if (!reached.containsKey(name)
-              || (isListening && gates().areComplete() && !address.equals(before))) {
-            reached.put(name, address);
-          }
-        });
+    addresses.forEach((name, address) -> {
+      String before = logged.put(name, address);
+      if (!reached.containsKey(name)
+          || (isListening && gates().areComplete() && !address.equals(before))) {
+        reached.put(name, address);
+      }
+    });
   }
 
   @Override

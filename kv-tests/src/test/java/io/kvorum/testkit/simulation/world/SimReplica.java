@@ -124,12 +124,11 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
 
   static List<RaftPeerProto> peers(Map<String, String> addresses) {
     return addresses.entrySet().stream()
-        .map(
-            each ->
-                RaftPeerProto.newBuilder()
-                    .setId(ByteString.copyFromUtf8(each.getKey()))
-                    .setAddress(each.getValue())
-                    .build())
+        .map(each ->
+            RaftPeerProto.newBuilder()
+                .setId(ByteString.copyFromUtf8(each.getKey()))
+                .setAddress(each.getValue())
+                .build())
         .toList();
   }
 
@@ -164,7 +163,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   }
 
   void send(String to, RaftMessage.Body body) {
-    boolean unused = node.send(id, to, body);
+    var _ = node.send(id, to, body);
   }
 
   /** The way back to this replica. */
@@ -421,12 +420,9 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   private void apply(LogEntryProto entry, @Nullable Proposal own) {
     CompletableFuture<Reply> applied = applier.apply(entry, own == null ? null : own.checked);
     if (own != null) {
-      var unused =
-          applied.handle(
-              (reply, error) ->
-                  error == null
-                      ? own.reply.complete(reply)
-                      : own.reply.completeExceptionally(error));
+      var _ =
+          applied.handle((reply, error) ->
+              error == null ? own.reply.complete(reply) : own.reply.completeExceptionally(error));
     }
   }
 
@@ -510,18 +506,17 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
           () ->
               ask(request, timeout)
                   .filter(vote -> round.equals(election) && isAlive)
-                  .ifPresent(
-                      vote -> {
-                        if (vote.isRemoved()) {
-                          kernel.count("rare: a removed replica is told by the leader");
-                          closeByItself();
-                        } else if (vote.term() > log.term) {
-                          becomeFollower(vote.term());
-                        } else if (vote.isGranted()) {
-                          granted.add(vote.voter());
-                          count.run();
-                        }
-                      }));
+                  .ifPresent(vote -> {
+                    if (vote.isRemoved()) {
+                      kernel.count("rare: a removed replica is told by the leader");
+                      closeByItself();
+                    } else if (vote.term() > log.term) {
+                      becomeFollower(vote.term());
+                    } else if (vote.isGranted()) {
+                      granted.add(vote.voter());
+                      count.run();
+                    }
+                  }));
     }
     later(
         timeout,

@@ -117,16 +117,15 @@ final class FolderCheck {
         .map(Histories.Point::history)
         .filter(history -> !history.isNone())
         .distinct()
-        .forEach(
-            history ->
-                warnings.add(
-                    "the newest state in "
-                        + plan.folder()
-                        + " is that of a copy from "
-                        + CommitTimes.time(owner.beginTs())
-                        + ", and lacks later commits of history "
-                        + history.id()
-                        + "; kv backups assign gives the folder back"));
+        .forEach(history ->
+            warnings.add(
+                "the newest state in "
+                    + plan.folder()
+                    + " is that of a copy from "
+                    + CommitTimes.time(owner.beginTs())
+                    + ", and lacks later commits of history "
+                    + history.id()
+                    + "; kv backups assign gives the folder back"));
   }
 
   /* Checks the commits from one backup to the next. A gap before that is no damage, unless its
@@ -163,7 +162,7 @@ final class FolderCheck {
   private boolean hasBlobs(LogFile file, LogReplay.Entry entry) throws IOException {
     try {
       for (Blob blob : BackupBlobs.wanted(entry)) {
-        byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(file)));
+        var _ = BackupBlobs.read(blob, List.of(BackupBlobs.directory(file)));
       }
       return true;
     } catch (StoreCorruptException e) {

@@ -110,8 +110,7 @@ public final class Pruning {
   private static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
       throws IOException {
     RestorePoints restorePoints = new RestorePoints(folder);
-    RestorePoint unused =
-        restorePoints.newest(MvccStore.LATEST); // refuses a folder whose end is lost
+    var _ = restorePoints.newest(MvccStore.LATEST); // refuses a folder whose end is lost
     Map<Path, Long> needed = new HashMap<>();
     for (RestorePoint point : restorePoints.all()) {
       if (point.ts() <= since) {

@@ -81,19 +81,15 @@ public record BackupManifest(
           values(text, "commit")
               .map(Long::parseLong)
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "the last commit timestamp is missing from the backup's "
-                              + FILE
-                              + " file"));
+              .orElseThrow(() ->
+                  new IOException(
+                      "the last commit timestamp is missing from the backup's " + FILE + " file"));
       LogPosition position =
           CheckpointExport.position(backup)
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "the backup directory is invalid: its name is not of the form"
-                              + " checkpoint-TERM_INDEX"));
+              .orElseThrow(() ->
+                  new IOException(
+                      "the backup directory is invalid: its name is not of the form"
+                          + " checkpoint-TERM_INDEX"));
       return new BackupManifest(
           new Backup(backup, new Commit(timestamp, position)),
           values(text, "history")
@@ -296,7 +292,7 @@ public record BackupManifest(
       List<Blob> all = blobFiles();
       try (Stage stage = Stage.ofBlobs("verifying", all)) {
         for (Blob blob : all) {
-          byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(path())));
+          var _ = BackupBlobs.read(blob, List.of(BackupBlobs.directory(path())));
           stage.advance(blob.length());
         }
       }

@@ -52,13 +52,12 @@ public final class LogListing extends AbstractList<LogFile> implements RandomAcc
     BackupStorage.of(folder).names(LogFile.directory(folder), start, collect);
     long[] all = new long[count.get()];
     AtomicInteger next = new AtomicInteger();
-    found.forEach(
-        (term, ofTerm) -> {
-          int first = next.get();
-          terms.put(first, term);
-          ofTerm.build().forEach(index -> all[next.getAndIncrement()] = index);
-          Arrays.sort(all, first, next.get());
-        });
+    found.forEach((term, ofTerm) -> {
+      int first = next.get();
+      terms.put(first, term);
+      ofTerm.build().forEach(index -> all[next.getAndIncrement()] = index);
+      Arrays.sort(all, first, next.get());
+    });
     this.folder = folder;
     this.indexes = all;
   }
@@ -76,9 +75,8 @@ public final class LogListing extends AbstractList<LogFile> implements RandomAcc
         Optional<LogFile> file =
             new LogListing(folder, LogFile.PREFIX + term + "_" + start)
                 .stream()
-                    .filter(
-                        each ->
-                            least <= each.begin().index() && each.begin().index() < entry.index())
+                    .filter(each ->
+                        least <= each.begin().index() && each.begin().index() < entry.index())
                     .max(LogFile.ORDER);
         if (file.isPresent()) {
           return file;

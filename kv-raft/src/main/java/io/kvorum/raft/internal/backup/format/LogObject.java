@@ -25,7 +25,7 @@ public final class LogObject implements FileAppender {
   @Override
   public void add(ByteBuffer... buffers) throws IOException {
     for (ByteBuffer buffer : buffers) {
-      int unused = Channels.newChannel(content).write(buffer);
+      var _ = Channels.newChannel(content).write(buffer);
     }
   }
 

@@ -294,7 +294,7 @@ public final class RestorePlan {
       return false;
     }
     AtomicLong reached = new AtomicLong(base.get().timestamp());
-    Walk unused =
+    Walk _ =
         walk(
             base.get(),
             (file, entry) -> {
@@ -448,24 +448,21 @@ public final class RestorePlan {
     /** The reason why the end of the walk is not the newest state of the folder; empty if it is. */
     public Optional<String> gap() {
       return damage()
-          .or(
-              () ->
-                  later()
-                      .map(
-                          path ->
-                              ends()
-                                  + ", and "
-                                  + path
-                                  + " is of a later time: the commits in between are missing"))
-          .or(
-              () ->
-                  isEndUnknown
-                      ? Optional.of(
-                          ends()
-                              + ", and later commits may be lost: "
-                              + LogRun.file(folder).path()
-                              + " is missing or damaged")
-                      : Optional.empty());
+          .or(() ->
+              later()
+                  .map(path ->
+                      ends()
+                          + ", and "
+                          + path
+                          + " is of a later time: the commits in between are missing"))
+          .or(() ->
+              isEndUnknown
+                  ? Optional.of(
+                      ends()
+                          + ", and later commits may be lost: "
+                          + LogRun.file(folder).path()
+                          + " is missing or damaged")
+                  : Optional.empty());
     }
 
     private Optional<Path> later() {

@@ -285,7 +285,7 @@ public final class RestorePoints {
 
   private static void refuseLaterFormat(Path folder) throws IOException {
     try {
-      List<Newest> unused = note(folder).read(Newest::decode);
+      List<Newest> _ = note(folder).read(Newest::decode);
     } catch (StoreCorruptException e) {
       // A damaged note is replaced.
     }

@@ -89,9 +89,8 @@ public final class BarrierCalls {
       String leader, PeerRequest.Expects<A> request, long millis) {
     return peers
         .call(leader, request, ticker, millis)
-        .thenApply(
-            response ->
-                response.orThrow(
-                    refused -> new UnavailableException(leader + ": " + refused.why(), null)));
+        .thenApply(response ->
+            response.orThrow(
+                refused -> new UnavailableException(leader + ": " + refused.why(), null)));
   }
 }

@@ -77,11 +77,10 @@ final class Expiry {
   /** Whether one of the mutations has expired now, but had not at the earlier timestamp. */
   static boolean anyEndedSince(long earlier, List<Mutation> mutations, long now) {
     return mutations.stream()
-        .anyMatch(
-            mutation ->
-                mutation instanceof Mutation.Put put
-                    && put.expireAt() > earlier
-                    && put.expireAt() <= now);
+        .anyMatch(mutation ->
+            mutation instanceof Mutation.Put put
+                && put.expireAt() > earlier
+                && put.expireAt() <= now);
   }
 
   private static @Nullable String otherUnit(long time, long now) {

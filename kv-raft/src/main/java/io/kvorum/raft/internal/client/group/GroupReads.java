@@ -82,10 +82,8 @@ public class GroupReads {
   public CompletableFuture<byte @Nullable []> getAsync(
       byte[] key, ReadOptions options, Deadline deadline) {
     return findNarrow(ReadKeys.of(key), options, deadline)
-        .thenCompose(
-            ts ->
-                CachedReader.read(
-                    store.apply(deadline), readers, now -> now.getAt(key, ts.value())));
+        .thenCompose(ts ->
+            CachedReader.read(store.apply(deadline), readers, now -> now.getAt(key, ts.value())));
   }
 
   /**

@@ -180,14 +180,13 @@ public final class GroupWrites {
         },
         clock
             .commit()
-            .handle(
-                (passed, error) -> {
-                  if (error == null) {
-                    throw new StartTooOldException(passed.timestamp());
-                  }
-                  RuntimeException end = Waiting.forCaller(error);
-                  throw end instanceof OutcomeUnknownException ? nothingWritten(end) : end;
-                }));
+            .handle((passed, error) -> {
+              if (error == null) {
+                throw new StartTooOldException(passed.timestamp());
+              }
+              RuntimeException end = Waiting.forCaller(error);
+              throw end instanceof OutcomeUnknownException ? nothingWritten(end) : end;
+            }));
   }
 
   /* A caller that asked for the outcome of the clock entry would mistake it for its own. */
@@ -212,7 +211,7 @@ public final class GroupWrites {
 
   /** A write that was submitted here has committed. */
   public void noteOwn(long commitTs) {
-    long unused = lastOwnCommitTs.accumulateAndGet(commitTs, Math::max);
+    long _ = lastOwnCommitTs.accumulateAndGet(commitTs, Math::max);
   }
 
   /**
@@ -264,14 +263,12 @@ public final class GroupWrites {
     Request request = new Request.Lease(batch);
     return submitter
         .lease(Commands.of(request), conditionOf(request), deadline)
-        .thenApply(
-            reply -> {
-              if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
-                return leased.reply();
-              }
-              throw new KvException(
-                  "the group refused a lease operation: " + reply.outcomes().get(0));
-            });
+        .thenApply(reply -> {
+          if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
+            return leased.reply();
+          }
+          throw new KvException("the group refused a lease operation: " + reply.outcomes().get(0));
+        });
   }
 
   /** See {@link Submitter#throttle}. */

@@ -124,7 +124,7 @@ public final class LargeWrite {
       return;
     }
     try {
-      Object unused =
+      var _ =
           writes.submit(
               new Request.AbortUpload(upload), writes.scheduler().deadline(ABORT_TIMEOUT));
     } catch (KvException e) {

@@ -6,7 +6,6 @@ import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.group.health.Counts;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -32,7 +31,7 @@ public final class LockRetries {
   private final Scheduler scheduler;
   private final Counts counts;
   private final CompletableFuture<Commit> result = new CompletableFuture<>();
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private GroupWrites.@Nullable Submitted current;
@@ -60,13 +59,13 @@ public final class LockRetries {
   }
 
   private void attempt() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (givenUp) {
         return;
       }
       GroupWrites.Submitted submitted = way.apply(deadline);
       current = submitted;
-      CompletableFuture<Commit> unused = submitted.commit().whenComplete(this::ended);
+      CompletableFuture<Commit> _ = submitted.commit().whenComplete(this::ended);
     }
   }
 
@@ -82,19 +81,16 @@ public final class LockRetries {
   }
 
   private boolean isSentAgain() {
-    try (var held = mutex.hold()) {
-
+    synchronized (mutex) {
       current = null;
       if (retries == 0) {
-        CompletableFuture<Boolean> unused =
+        CompletableFuture<Boolean> _ =
             scheduler
                 .orTimeout(
                     result.copy(), deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
-                .handle(
-                    (commit, error) ->
-                        !result.isDone()
-                            && result.completeExceptionally(
-                                giveUp("the deadline has passed", null)));
+                .handle((commit, error) ->
+                    !result.isDone()
+                        && result.completeExceptionally(giveUp("the deadline has passed", null)));
       }
       counts.conflict();
       boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);
@@ -114,7 +110,7 @@ public final class LockRetries {
   }
 
   private KvException giveUp(String why, @Nullable Throwable cause) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       givenUp = true;
       return current == null
           ? new UnavailableException(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.group;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.UnavailableException;
@@ -88,7 +87,7 @@ public final class Relocation {
   private boolean move(LargeReference large) {
     try (LargeValue value = reads.openInStore(large)) {
       if (value != null) {
-        Commit unused = writes.replace(large.id(), value, BLOB_TIMEOUT);
+        var _ = writes.replace(large.id(), value, BLOB_TIMEOUT);
       }
       return value != null;
     } catch (UnavailableException e) {

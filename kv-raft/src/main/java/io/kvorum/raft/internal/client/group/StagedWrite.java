@@ -64,18 +64,19 @@ final class StagedWrite {
   }
 
   private static int longestValue(Request request) {
-    if (request instanceof Request.Write write) {
-      int longest = longestValue(write.mutations());
-      for (Update update : write.updates()) {
-        longest = Math.max(longest, update.value().length);
+    return switch (request) {
+      case Request.Write write -> {
+        int longest = longestValue(write.mutations());
+        for (Update update : write.updates()) {
+          longest = Math.max(longest, update.value().length);
+        }
+        yield longest;
       }
-      return longest;
-    } else if (request instanceof Request.OnePhase one) {
-      return longestValue(one.transaction().mutations());
-    } else if (request instanceof Request.Prepare prepare) {
-      return longestValue(prepare.transaction().mutations());
-    }
-    return request instanceof Request.Received received ? longestValue(received.mutations()) : 0;
+      case Request.OnePhase one -> longestValue(one.transaction().mutations());
+      case Request.Prepare prepare -> longestValue(prepare.transaction().mutations());
+      default ->
+          request instanceof Request.Received received ? longestValue(received.mutations()) : 0;
+    };
   }
 
   private static int longestValue(List<Mutation> mutations) {
@@ -96,16 +97,15 @@ final class StagedWrite {
                     .thenCompose(first -> send(0, 0, first))
                     .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e))),
             deadline);
-    CompletableFuture<Reply> unused =
+    CompletableFuture<Reply> _ =
         write
             .reply()
-            .whenComplete(
-                (reply, error) -> {
-                  if (error != null) {
-                    hasFailed = true;
-                    CompletableFuture<Void> unusedEnd = upload.thenAccept(this::abort);
-                  }
-                });
+            .whenComplete((reply, error) -> {
+              if (error != null) {
+                hasFailed = true;
+                CompletableFuture<Void> unusedEnd = upload.thenAccept(this::abort);
+              }
+            });
     return write;
   }
 
@@ -130,12 +130,11 @@ final class StagedWrite {
     return submitter
         .write(Commands.request(next), condition, deadline)
         .reply()
-        .thenCompose(
-            reply -> {
-              Outcome outcome = reply.outcomes().get(0);
-              upload.complete(WriteResults.commit(reply.position(), outcome).timestamp());
-              return send(Blocking.join(upload), end, condition); // the first commit has named it
-            });
+        .thenCompose(reply -> {
+          Outcome outcome = reply.outcomes().get(0);
+          upload.complete(WriteResults.commit(reply.position(), outcome).timestamp());
+          return send(Blocking.join(upload), end, condition); // the first commit has named it
+        });
   }
 
   private Throwable explained(Throwable error) {
@@ -150,7 +149,7 @@ final class StagedWrite {
   /* A request in doubt either comes before the abort, or finds no upload. If the abort is lost, the
    * upload expires. */
   private void abort(long name) {
-    CompletableFuture<Reply> unused =
+    var _ =
         submitter.submit(
             Commands.of(new Request.AbortUpload(name)),
             submitter.scheduler().deadline(ABORT_TIMEOUT));

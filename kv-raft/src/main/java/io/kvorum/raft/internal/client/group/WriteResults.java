@@ -68,16 +68,16 @@ public final class WriteResults {
 
   /** The outcome of the first attempt, as far as the answer to a resent request shows it. */
   static RequestOutcome ofFirst(Outcome answer) {
-    if (answer instanceof Outcome.SessionUnknown || answer instanceof Outcome.SequenceForgotten) {
-      return new RequestOutcome.Forgotten();
-    } else if (answer instanceof Outcome.Fenced) {
-      return new RequestOutcome.NeverApplied();
-    } else if (answer instanceof Outcome.Duplicate duplicate) {
-      return of(duplicate.position(), duplicate.earlier());
-    } else if (answer instanceof Outcome.Invalid invalid) {
-      throw new InvalidArgumentException(invalid.why()); // of the question
-    }
-    throw new KvException("internal error: unexpected response to outcomeOf: " + answer);
+    return switch (answer) {
+      case Outcome.SessionUnknown _, Outcome.SequenceForgotten _ -> new RequestOutcome.Forgotten();
+      case Outcome.Fenced _ -> new RequestOutcome.NeverApplied();
+      case Outcome.Duplicate duplicate -> of(duplicate.position(), duplicate.earlier());
+      case Outcome.Invalid invalid ->
+          // of the question
+          throw new InvalidArgumentException(invalid.why());
+      default ->
+          throw new KvException("internal error: unexpected response to outcomeOf: " + answer);
+    };
   }
 
   private static RequestOutcome of(LogPosition position, Outcome outcome) {

@@ -30,13 +30,12 @@ public enum CallEffect {
   public CompletableFuture<ResultProto> call(Peers peers, String address, CallProto call) {
     return peers
         .call(address, new PeerRequest.Call(call))
-        .thenApply(
-            response -> {
-              if (response.failure().isPresent()) {
-                throw lost(address + " does not answer: " + response.why(), response.cause());
-              }
-              return response.orThrow(refused -> refusal(address, refused)).result();
-            });
+        .thenApply(response -> {
+          if (response.failure().isPresent()) {
+            throw lost(address + " does not answer: " + response.why(), response.cause());
+          }
+          return response.orThrow(refused -> refusal(address, refused)).result();
+        });
   }
 
   /** The exception for a call whose answer has not come. */

@@ -77,11 +77,10 @@ final class Failover {
     this.scheduler = scheduler;
     this.lifecycle = lifecycle;
     leaderCache.onLeaderFound(scheduler.leaderSignal()::announce);
-    leaderCache.onNewLeader(
-        () -> {
-          newLeaders.incrementAndGet();
-          List.copyOf(open).forEach(Search::followLeader);
-        });
+    leaderCache.onNewLeader(() -> {
+      newLeaders.incrementAndGet();
+      List.copyOf(open).forEach(Search::followLeader);
+    });
   }
 
   LeaderCache leaderCache() {
@@ -112,7 +111,7 @@ final class Failover {
 
   /** Notes a timestamp that a member has reached, and returns the timestamp. */
   long reached(long ts) {
-    long unused = reached.accumulateAndGet(ts, Math::max);
+    long _ = reached.accumulateAndGet(ts, Math::max);
     return ts;
   }
 
@@ -144,8 +143,7 @@ final class Failover {
     lifecycle.check();
     Search search = new Search(call, deadline);
     open.add(search);
-    CompletableFuture<Answered> unused =
-        search.end.whenComplete((reply, error) -> open.remove(search));
+    CompletableFuture<Answered> _ = search.end.whenComplete((reply, error) -> open.remove(search));
     search.next();
     return search.end;
   }
@@ -238,13 +236,12 @@ final class Failover {
               () -> answer.completeExceptionally(new TimeoutException()));
       scheduler.watch(
           Response.to(request, answer)
-              .thenAccept(
-                  response -> {
-                    if (timeout != null) {
-                      timeout.cancel(false);
-                    }
-                    answered(member, response);
-                  }));
+              .thenAccept(response -> {
+                if (timeout != null) {
+                  timeout.cancel(false);
+                }
+                answered(member, response);
+              }));
     }
 
     /** Gives up an attempt at a member that may stand still. Any thread. */

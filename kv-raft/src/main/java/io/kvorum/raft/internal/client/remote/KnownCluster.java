@@ -143,14 +143,12 @@ public final class KnownCluster {
   CompletableFuture<ResultProto> check(Peers peers, String node) {
     long asked = scheduler.nanos();
     return ask(peers, node, RemoteLevel.REPORT)
-        .thenCompose(
-            report ->
-                chooseHistory(peers, node, report.getFactsOrDefault("history", "none"))
-                    .thenApply(
-                        chosen -> {
-                          accept(report.getFactsMap(), asked);
-                          return report;
-                        }));
+        .thenCompose(report ->
+            chooseHistory(peers, node, report.getFactsOrDefault("history", "none"))
+                .thenApply(chosen -> {
+                  accept(report.getFactsMap(), asked);
+                  return report;
+                }));
   }
 
   /* Only the lineage tells whether a history continues a cluster that had none. */

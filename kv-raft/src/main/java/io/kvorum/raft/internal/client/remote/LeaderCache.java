@@ -147,14 +147,13 @@ public final class LeaderCache {
       if (owed.getAndIncrement() == 0) {
         heardNanos = ticker.nanos();
       }
-      CompletableFuture<PeerAnswer> unused =
-          answer.whenComplete(
-              (given, error) -> {
-                if (error == null && member.equals(known.leader())) {
-                  heardNanos = ticker.nanos();
-                }
-                owed.decrementAndGet();
-              });
+      CompletableFuture<PeerAnswer> _ =
+          answer.whenComplete((given, error) -> {
+            if (error == null && member.equals(known.leader())) {
+              heardNanos = ticker.nanos();
+            }
+            owed.decrementAndGet();
+          });
       checkSilenceLater();
     }
     return answer;
@@ -162,7 +161,7 @@ public final class LeaderCache {
 
   private void checkSilenceLater() {
     if (owed.get() > 0 && !checksSilence.get() && !checksSilence.getAndSet(true)) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           ticker
               .completeOnTimeout(
                   new CompletableFuture<Boolean>(), true, CHECK_MILLIS, TimeUnit.MILLISECONDS)
@@ -214,15 +213,12 @@ public final class LeaderCache {
     }
     return deniedBy(NeverSentException.AccessDenied.class)
         .<KvException>map(why -> new UnavailableException(why, null))
-        .or(
-            () ->
-                deniedBy(NeverSentException.OtherHistory.class)
-                    .map(
-                        why ->
-                            new StoreFailedException(
-                                "this client cannot use the cluster any more; start a new client. "
-                                    + why,
-                                null)));
+        .or(() ->
+            deniedBy(NeverSentException.OtherHistory.class)
+                .map(why ->
+                    new StoreFailedException(
+                        "this client cannot use the cluster any more; start a new client. " + why,
+                        null)));
   }
 
   private Optional<String> deniedBy(Class<? extends NeverSentException> kind) {
@@ -292,12 +288,10 @@ public final class LeaderCache {
       answers.add(
           ask(member.address())
               .thenApply(reply -> reply.filter(one -> one.view().group().equals(named.group())))
-              .thenApply(
-                  reply ->
-                      reply.filter(MembersReply::isOfLeader).isPresent()
-                          && leader.complete(reply)));
+              .thenApply(reply ->
+                  reply.filter(MembersReply::isOfLeader).isPresent() && leader.complete(reply)));
     }
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
             .thenApply(all -> leader.complete(Optional.empty()));
     return leader;
@@ -352,19 +346,18 @@ public final class LeaderCache {
             (node, request) ->
                 CompletableFuture.completedFuture(node)
                     .thenCompose(peer -> peers.ask(peer, request));
-        CompletableFuture<?> unused =
+        CompletableFuture<?> _ =
             asking
                 .call(
                     voter,
                     new PeerRequest.AskMembers(ELECTION_MILLIS),
                     ticker,
                     ELECTION_MILLIS + ANSWER_MILLIS)
-                .thenAccept(
-                    response -> {
-                      if (response.answer().filter(PeerAnswer.Members::isFromLeader).isPresent()) {
-                        Optional<MembersReply> unusedToo = answered(voter, response);
-                      }
-                    })
+                .thenAccept(response -> {
+                  if (response.answer().filter(PeerAnswer.Members::isFromLeader).isPresent()) {
+                    Optional<MembersReply> unusedToo = answered(voter, response);
+                  }
+                })
                 .thenCompose(ended -> pause)
                 .whenComplete((paused, error) -> awaited.remove(voter));
       }
@@ -389,7 +382,7 @@ public final class LeaderCache {
             .filter(leader -> !isLeaderLate && all.contains(leader))
             .map(Set::of)
             .orElse(all)) {
-      CompletableFuture<Optional<MembersReply>> unused = ask(node);
+      var _ = ask(node);
     }
     if (isLeaderLate || answeringLeader().isEmpty()) {
       awaitElection(known.leader());
@@ -403,15 +396,14 @@ public final class LeaderCache {
     if (earlier != null) {
       return earlier;
     }
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         new MemberLookup(this::send, ticker, ANSWER_MILLIS)
             .ask(node)
-            .thenApply(
-                response -> {
-                  Optional<MembersReply> reply = answered(node, response);
-                  unanswered.remove(node);
-                  return end.complete(reply);
-                });
+            .thenApply(response -> {
+              Optional<MembersReply> reply = answered(node, response);
+              unanswered.remove(node);
+              return end.complete(reply);
+            });
     return end;
   }
 

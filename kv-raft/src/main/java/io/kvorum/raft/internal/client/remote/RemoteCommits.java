@@ -69,7 +69,7 @@ final class RemoteCommits implements CommitReader {
     end = result.getTimestamp();
     more = result.getMore();
     if (end > position) { // a start in the future is no timestamp of the group
-      long unused = members.reached(end);
+      var _ = members.reached(end);
     }
   }
 

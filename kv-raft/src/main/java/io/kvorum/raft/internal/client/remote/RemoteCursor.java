@@ -87,7 +87,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
   private void keep() {
     Failover.Answered pinned = pin;
     if (pinned != null) {
-      CompletableFuture<ResultProto> unused =
+      var _ =
           members.askOne(
               pinned.member(),
               CallProto.newBuilder().setKeep(pinned.result().getHandle()),
@@ -102,7 +102,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
     try {
       answered = Waiting.until(deadline, asked, UnavailableException::new);
     } catch (UnavailableException e) {
-      var unused = asked.thenAccept(this::release); // a member allows a client only a few pins
+      var _ = asked.thenAccept(this::release); // a member allows a client only a few pins
       throw e;
     }
     ts = members.reached(answered.result().getTimestamp());
@@ -158,7 +158,7 @@ final class RemoteCursor implements MvccCursor, FetchingCursor {
   /* The member closes the pin by itself if this message is lost. */
   private void release(Failover.Answered pinned) {
     if (pinned.result().getHandle() != 0) {
-      CompletableFuture<ResultProto> unused =
+      var _ =
           members.askOne(
               pinned.member(),
               CallProto.newBuilder().setClose(pinned.result().getHandle()),

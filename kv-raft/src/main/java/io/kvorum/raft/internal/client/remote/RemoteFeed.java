@@ -173,7 +173,7 @@ final class RemoteFeed {
     if (watch == null) {
       return ChangeWait.untilAnyCommit(awaitTimestamp(afterTs + 1), afterTs);
     }
-    CompletableFuture<Long> unused = watch.woken.whenComplete((ts, error) -> remove(watch));
+    CompletableFuture<Long> _ = watch.woken.whenComplete((ts, error) -> remove(watch));
     step();
     return new ChangeWait(watch.woken, watch::quietTo, (ts, nanos) -> progress(watch, ts, nanos));
   }
@@ -181,14 +181,14 @@ final class RemoteFeed {
   private CompletableFuture<?> progress(Watch watch, long beyondTs, long afterNanos) {
     DueProgress due = new DueProgress(watch, beyondTs, new CompletableFuture<>());
     after(afterNanos, due, () -> await(due, afterNanos));
-    CompletableFuture<Boolean> unused = due.known().whenComplete((known, error) -> forget(due));
+    CompletableFuture<Boolean> _ = due.known().whenComplete((known, error) -> forget(due));
     return due.known();
   }
 
   private void after(long nanos, DueProgress due, Runnable task) {
     Future<?> alarm = scheduler.after(Math.max(0, nanos), task);
     if (alarm != null) { // else the feed is closed too
-      CompletableFuture<Boolean> unused =
+      CompletableFuture<Boolean> _ =
           due.known().whenComplete((known, error) -> alarm.cancel(false));
     }
   }
@@ -298,18 +298,17 @@ final class RemoteFeed {
     scheduler.watch(
         CompletableFuture.completedFuture(scheduler.deadline(PLAIN_POLL))
             .thenCompose(deadline -> members.read(CallProto.Builder::setTime, read, deadline))
-            .handle(
-                (answered, error) -> {
-                  if (answered != null) {
-                    found(answered, opens);
-                  } else {
-                    if (CompletionCause.of(error) instanceof StoreFailedException forGood) {
-                      failAll(() -> forGood);
-                    }
-                    searchLater();
-                  }
-                  return true;
-                }));
+            .handle((answered, error) -> {
+              if (answered != null) {
+                found(answered, opens);
+              } else {
+                if (CompletionCause.of(error) instanceof StoreFailedException forGood) {
+                  failAll(() -> forGood);
+                }
+                searchLater();
+              }
+              return true;
+            }));
   }
 
   private void found(Failover.Answered answered, boolean opens) {
@@ -342,7 +341,7 @@ final class RemoteFeed {
       nanos = failures++ == 0 ? 0 : scheduler.backoffNanos(BACKOFF, failures - 2);
       seen = newsSeen;
     }
-    boolean unused =
+    boolean _ =
         scheduler
             .leaderSignal()
             .await(
@@ -390,15 +389,14 @@ final class RemoteFeed {
       scheduler.watch(
           before
               .thenCompose(earlier -> answer)
-              .handle(
-                  (result, error) -> {
-                    if (result != null) {
-                      answered(now, result);
-                    } else {
-                      end(now);
-                    }
-                    return taken.complete(true);
-                  }));
+              .handle((result, error) -> {
+                if (result != null) {
+                  answered(now, result);
+                } else {
+                  end(now);
+                }
+                return taken.complete(true);
+              }));
       if (hasMore) {
         step();
       }
@@ -410,7 +408,7 @@ final class RemoteFeed {
     List<DueProgress> progressed;
     // Before any watch can skip: it may report its position at once.
     members.routes().note(result);
-    long unused = members.reached(result.getQuietTs());
+    var _ = members.reached(result.getQuietTs());
     synchronized (this) {
       if (session != from) {
         return;
@@ -462,7 +460,7 @@ final class RemoteFeed {
       session = null;
       isSearching = true;
     }
-    CompletableFuture<ResultProto> unused =
+    var _ =
         members.askOne(
             ended.member, CallProto.newBuilder().setClose(ended.handle), scheduler.deadline(POLL));
     searchLater();

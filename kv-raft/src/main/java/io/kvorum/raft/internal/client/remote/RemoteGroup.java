@@ -189,10 +189,9 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
       return links.ask(member, request);
     }
     return check(cluster, member)
-        .exceptionallyCompose(
-            error ->
-                CompletableFuture.failedFuture(
-                    new NeverSentException(CompletionCause.reason(error), error)))
+        .exceptionallyCompose(error ->
+            CompletableFuture.failedFuture(
+                new NeverSentException(CompletionCause.reason(error), error)))
         .thenCompose(accepted -> links.ask(member, request));
   }
 
@@ -235,7 +234,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     BiFunction<String, @Nullable Throwable, KvException> none =
         (why, cause) -> new UnavailableException(absence().orElse(why), cause);
     while (knownMembers().isEmpty()) {
-      Object unused = Waiting.until(deadline, leaderCache.askFirst(), none);
+      var _ = Waiting.until(deadline, leaderCache.askFirst(), none);
       if (knownMembers().isEmpty() && (deadline.hasPassed() || !leaderCache.hasTimeout())) {
         throw none.apply("no member of the group is known", null);
       }
@@ -279,13 +278,12 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     own.log(event);
     return CompletableFuture.completedFuture(event.call())
         .thenCompose(call -> members.ask(millis -> call, scheduler.deadline(AUDIT)))
-        .handle(
-            (answered, error) -> {
-              if (error != null) {
-                own.warnUnreported(event, CompletionCause.reason(error));
-              }
-              return null;
-            });
+        .handle((answered, error) -> {
+          if (error != null) {
+            own.warnUnreported(event, CompletionCause.reason(error));
+          }
+          return null;
+        });
   }
 
   /* A member of 0.10 refuses the call. Its group keeps the snapshot only for the retention. */
@@ -294,11 +292,10 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return members
         .ask(millis -> CallProto.newBuilder().setHold(hold).build(), deadline)
         .thenApply(answered -> true)
-        .exceptionallyCompose(
-            error ->
-                CompletionCause.of(error) instanceof InvalidArgumentException
-                    ? CompletableFuture.completedFuture(false)
-                    : CompletableFuture.failedFuture(error));
+        .exceptionallyCompose(error ->
+            CompletionCause.of(error) instanceof InvalidArgumentException
+                ? CompletableFuture.completedFuture(false)
+                : CompletableFuture.failedFuture(error));
   }
 
   /** Has the connections follow members that have moved; to be called every now and then. */
@@ -358,17 +355,16 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
     private CompletableFuture<PeerAnswer> submit(String peer, PeerRequest request, int commands) {
       return askMember(peer, request)
-          .whenComplete(
-              (answer, error) -> {
-                List<PeerAnswer.Refused> refusals =
-                    error != null ? List.of() : refusalsOfReplica(commands, answer);
-                if (error != null
-                    || refusals.stream().anyMatch(no -> no.refusal() != Refusal.UNAVAILABLE)) {
-                  leaderCache.doubt(peer);
-                } else if (!refusals.isEmpty()) {
-                  leaderCache.refusedBy(peer);
-                }
-              });
+          .whenComplete((answer, error) -> {
+            List<PeerAnswer.Refused> refusals =
+                error != null ? List.of() : refusalsOfReplica(commands, answer);
+            if (error != null
+                || refusals.stream().anyMatch(no -> no.refusal() != Refusal.UNAVAILABLE)) {
+              leaderCache.doubt(peer);
+            } else if (!refusals.isEmpty()) {
+              leaderCache.refusedBy(peer);
+            }
+          });
     }
 
     private static List<PeerAnswer.Refused> refusalsOfReplica(int commands, PeerAnswer answer) {
@@ -423,14 +419,13 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return members
         .read(CallProto.Builder::setTimestamp, read, deadline)
         .thenApply(Failover.Answered::result)
-        .thenApply(
-            result ->
-                new Newest(
-                    members.reached(result.getTimestamp()),
-                    result.getEntriesList().stream()
-                        .findAny()
-                        .map(Protos::value)
-                        .map(StateReads.TwoPhases::of)));
+        .thenApply(result ->
+            new Newest(
+                members.reached(result.getTimestamp()),
+                result.getEntriesList().stream()
+                    .findAny()
+                    .map(Protos::value)
+                    .map(StateReads.TwoPhases::of)));
   }
 
   @Override

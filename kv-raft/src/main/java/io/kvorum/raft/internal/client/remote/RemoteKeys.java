@@ -108,7 +108,7 @@ final class RemoteKeys {
       read.setTargetPrefix(Protos.bytes(targetPrefix));
     }
     ResultProto page = members.await(CallProto.Builder::setGet, read, deadline);
-    long unused = members.reached(page.getTimestamp());
+    var _ = members.reached(page.getTimestamp());
     return page;
   }
 

@@ -53,7 +53,7 @@ final class RemoteLevel implements KnownLevel {
   /* A failure is no matter: the next caller asks again. */
   void askInBackground() {
     if (asking.compareAndSet(false, true)) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           CompletableFuture.completedFuture(members.scheduler().deadline(TIMEOUT))
               .thenCompose(this::ask)
               .whenComplete((nothing, error) -> asking.set(false));
@@ -63,7 +63,7 @@ final class RemoteLevel implements KnownLevel {
   /** Waits until a member has sent a report. */
   void awaitReport(Deadline deadline) {
     if (known.get() == 0) {
-      Void unused = Waiting.until(deadline, ask(deadline), UnavailableException::new);
+      Void _ = Waiting.until(deadline, ask(deadline), UnavailableException::new);
     }
   }
 
@@ -71,13 +71,12 @@ final class RemoteLevel implements KnownLevel {
   private CompletableFuture<Void> ask(Deadline deadline) {
     return members
         .ask(millis -> REPORT, deadline)
-        .thenAccept(
-            response -> {
-              waitsFor = response.result().getFactsOrThrow("feature_level_waits_for");
-              int level = Integer.parseInt(response.result().getFactsOrThrow("feature_level"));
-              if (known.getAndAccumulate(level, Math::max) < level) {
-                members.scheduler().leaderSignal().announce(); // to the writes that wait
-              }
-            });
+        .thenAccept(response -> {
+          waitsFor = response.result().getFactsOrThrow("feature_level_waits_for");
+          int level = Integer.parseInt(response.result().getFactsOrThrow("feature_level"));
+          if (known.getAndAccumulate(level, Math::max) < level) {
+            members.scheduler().leaderSignal().announce(); // to the writes that wait
+          }
+        });
   }
 }

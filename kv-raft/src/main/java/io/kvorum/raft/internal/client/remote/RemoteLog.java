@@ -144,7 +144,7 @@ final class RemoteLog implements LogSource, Archivable {
     if (page.isEmpty() || page.element().getPosition().getSecond() != index) {
       page.clear();
       ResultProto response = askLog(index);
-      Lineage unused = sameHistory(response);
+      var _ = sameHistory(response);
       if (response.getPosition().getSecond() < index) {
         throw new UnavailableException(
             "cannot continue the backup: the replica being backed up has not caught up with"
@@ -223,7 +223,7 @@ final class RemoteLog implements LogSource, Archivable {
     @Override
     public void reached(long index) {
       reached = index;
-      ResultProto unused = ask(replica, step());
+      var _ = ask(replica, step());
     }
 
     private ArchiveProto.Builder step() {

@@ -83,7 +83,7 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
 
   private byte @Nullable [] value(Failover.Answered answered) {
     ResultProto result = answered.result();
-    long unused = members.reached(result.getTimestamp());
+    var _ = members.reached(result.getTimestamp());
     return result.getEntriesCount() == 0 ? null : Protos.value(result.getEntries(0));
   }
 
@@ -120,20 +120,18 @@ final class RemoteReads extends GroupReads implements RemoteLookups {
     read.setKeys(Protos.range(range)).setLimit(Math.max(0, limit - found.size()));
     return members
         .read(CallProto.Builder::setScan, read, deadline)
-        .thenCompose(
-            answered -> {
-              ResultProto page = answered.result();
-              long ts = members.reached(page.getTimestamp());
-              page.getEntriesList().forEach(entry -> found.add(Protos.stored(entry)));
-              if (!page.getMore() || found.size() >= limit) {
-                return CompletableFuture.completedFuture(ts);
-              }
-              boolean reverse = read.getReverse();
-              KeyRange rest =
-                  Ranges.after(range, found.get(found.size() - 1).entry().key(), reverse);
-              return pages(
-                  members, Protos.applied(ts).setReverse(reverse), rest, limit, found, deadline);
-            });
+        .thenCompose(answered -> {
+          ResultProto page = answered.result();
+          long ts = members.reached(page.getTimestamp());
+          page.getEntriesList().forEach(entry -> found.add(Protos.stored(entry)));
+          if (!page.getMore() || found.size() >= limit) {
+            return CompletableFuture.completedFuture(ts);
+          }
+          boolean reverse = read.getReverse();
+          KeyRange rest = Ranges.after(range, found.get(found.size() - 1).entry().key(), reverse);
+          return pages(
+              members, Protos.applied(ts).setReverse(reverse), rest, limit, found, deadline);
+        });
   }
 
   @Override

@@ -63,7 +63,7 @@ public final class RemoteReplica {
     for (String address : addresses) {
       RemoteReplica replica = new RemoteReplica(address, links, ticker);
       try {
-        Map<String, String> unused = replica.status();
+        var _ = replica.status();
         return replica;
       } catch (UnavailableException e) {
         silent.add(e.getMessage() + TlsHint.of(network, e));
@@ -108,23 +108,22 @@ public final class RemoteReplica {
     useLater(use, isOpen);
     return () -> {
       isOpen.set(false);
-      CompletableFuture<ResultProto> unused = send(CallProto.newBuilder().setClose(handle));
+      var _ = send(CallProto.newBuilder().setClose(handle));
     };
   }
 
   /* If a use fails, the next step of the backup finds out. */
   private void useLater(Supplier<CallProto.Builder> use, AtomicBoolean isOpen) {
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         ticker
             .completeOnTimeout(
                 new CompletableFuture<Boolean>(), true, KEEP_SECONDS, TimeUnit.SECONDS)
-            .thenRun(
-                () -> {
-                  if (isOpen.get()) {
-                    useLater(use, isOpen);
-                    CompletableFuture<ResultProto> unusedAnswer = send(use.get());
-                  }
-                });
+            .thenRun(() -> {
+              if (isOpen.get()) {
+                useLater(use, isOpen);
+                CompletableFuture<ResultProto> unusedAnswer = send(use.get());
+              }
+            });
   }
 
   /** Makes a call that changes nothing, and waits for its result. */

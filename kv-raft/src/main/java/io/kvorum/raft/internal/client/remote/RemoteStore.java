@@ -192,7 +192,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
         records(range, limit, (int) Math.min(maxBytes, Integer.MAX_VALUE), ofQuestion.get());
     RecordPage.Builder page = new RecordPage.Builder(limit, maxBytes);
     for (EntryProto record : result.getEntriesList()) {
-      boolean unused = page.add(Protos.entry(record)); // the member has applied the limits
+      var _ = page.add(Protos.entry(record)); // the member has applied the limits
     }
     return page.build(!result.getMore());
   }
@@ -204,7 +204,7 @@ final class RemoteStore implements StoreReader, ReadAhead {
             .setLimit(limit)
             .setMaxBytes(maxBytes);
     ResultProto result = members.await(CallProto.Builder::setRecords, read, deadline);
-    long unused = members.reached(result.getTimestamp());
+    var _ = members.reached(result.getTimestamp());
     return result;
   }
 

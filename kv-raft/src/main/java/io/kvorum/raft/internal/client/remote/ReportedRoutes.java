@@ -17,7 +17,7 @@ public final class ReportedRoutes {
       heard.complete(true);
     }
     if (result.getFactsCount() > 0) {
-      long unused = version.accumulateAndGet(result.getRoutesVersion(), Math::max);
+      long _ = version.accumulateAndGet(result.getRoutesVersion(), Math::max);
     }
   }
 

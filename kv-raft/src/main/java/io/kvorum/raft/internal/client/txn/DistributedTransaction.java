@@ -176,14 +176,13 @@ public final class DistributedTransaction extends TransactionAttempt {
   public void prefetch(Supplier<List<byte[]>> keys, List<byte[]> optional) {
     thread.check();
     byGroup(keys.get())
-        .forEach(
-            (group, own) -> {
-              if (snapshots.store(group).isRemote()) {
-                part(group).prefetch(() -> own, byGroup(optional).getOrDefault(group, List.of()));
-              } else if (own.size() > 1) {
-                snapshots.store(group).prefetching().begin(own);
-              }
-            });
+        .forEach((group, own) -> {
+          if (snapshots.store(group).isRemote()) {
+            part(group).prefetch(() -> own, byGroup(optional).getOrDefault(group, List.of()));
+          } else if (own.size() > 1) {
+            snapshots.store(group).prefetching().begin(own);
+          }
+        });
   }
 
   @Override

@@ -107,14 +107,12 @@ public final class GroupBackend
                 .timestamps()
                 .find(ReadKeys.all(), options, deadline)
                 .thenApply(NarrowTimestamp::ofAllKeys);
-    return found.thenCompose(
-        confirmed ->
-            readsTheSame(run, confirmed.value(), deadline)
-                .thenCompose(
-                    counts ->
-                        counts
-                            ? CompletableFuture.completedFuture(Optional.empty())
-                            : rerun(confirmed, isStrict)));
+    return found.thenCompose(confirmed ->
+        readsTheSame(run, confirmed.value(), deadline)
+            .thenCompose(counts ->
+                counts
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : rerun(confirmed, isStrict)));
   }
 
   /* The next run may read other keys. With a snapshot that is confirmed for all, it is the last. */

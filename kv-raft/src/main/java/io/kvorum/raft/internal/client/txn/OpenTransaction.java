@@ -361,7 +361,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
     }
     for (byte[] key : writes.keySet()) {
       if (pending.has(key) && readKeys.add(key) && !pending.needsStored(key)) {
-        Mutation unused = assume(key);
+        var _ = assume(key);
       }
     }
     long total = 0;
@@ -546,11 +546,12 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
   private void resolve(byte[] key) {
     List<Update> updates = deferred.get(key);
     if (updates != null) {
-      boolean unused = apply(key, updates);
+      var _ = apply(key, updates);
       dropUpdates(key);
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private boolean apply(byte[] key, List<Update> updates) {
     boolean isExpiryKept = !writes.containsKey(key) || keptExpiries.contains(key);
     Mutation before = current(key);
@@ -712,18 +713,17 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
   }
 
   private static List<KeyValue> withCopies(List<KeyValue> found, Map<byte[], Copy> copies) {
-    found.replaceAll(
-        entry -> {
-          Copy copy = copies.get(entry.key());
-          return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
-        });
+    found.replaceAll(entry -> {
+      Copy copy = copies.get(entry.key());
+      return copy == null ? entry : KeyValue.large(entry.key(), copy.length());
+    });
     return found;
   }
 
   /** Names the present state of a range, for {@link #scanAt}. */
   int mark(KeyRange range) {
     List.copyOf(Ranges.within(deferred, range).keySet()).forEach(this::resolve);
-    int unused = replacedCopies.mark(); // the same number
+    var _ = replacedCopies.mark(); // the same number
     return replaced.mark();
   }
 
@@ -831,7 +831,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
     checkRoom(earlier == null ? 1 : 0, size - freed);
     replaced.keep(mutation.key());
     replacedCopies.keep(mutation.key());
-    Mutation unused = writes.put(mutation.key(), mutation);
+    var _ = writes.put(mutation.key(), mutation);
     if (values(mutation) > 0) {
       emptied.filled(mutation.key());
     }

@@ -163,7 +163,7 @@ public final class StoreReads {
     for (byte[] key : keys) {
       Listing listing = listingOf(KeyRange.only(key), timestamp);
       if (listing != null && isInBodysThread()) {
-        ReadOptions unused = listing.followsWrites() ? read(key) : note(key);
+        var _ = listing.followsWrites() ? read(key) : note(key);
       } else if (listing != null) {
         keysOfOtherThreads.add(key);
       }
@@ -226,7 +226,7 @@ public final class StoreReads {
     } else if (snapshots.length == 1) {
       return ReadOptions.at(snapshots[0]);
     }
-    long unused = run.readTimestamp(); // the body will run again, at one timestamp of all groups
+    var _ = run.readTimestamp(); // the body will run again, at one timestamp of all groups
     return DefaultRead.OPTIONS;
   }
 
@@ -241,9 +241,8 @@ public final class StoreReads {
     for (ScanProgress scan : scans) {
       for (ReadRanges.Range passed : scan.passed()) {
         run.partsFor(passed.keys())
-            .forEach(
-                (keys, part) ->
-                    part.noteStoreRead(new ReadRanges.Range(keys, passed.count(), passed.scan())));
+            .forEach((keys, part) ->
+                part.noteStoreRead(new ReadRanges.Range(keys, passed.count(), passed.scan())));
       }
     }
   }

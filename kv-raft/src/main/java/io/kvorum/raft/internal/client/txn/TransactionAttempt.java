@@ -113,11 +113,10 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
       }
       List<KeyValue> found = new ArrayList<>();
       partsFor(rest)
-          .forEach(
-              (piece, part) ->
-                  found.addAll(
-                      reverse ? 0 : found.size(),
-                      part.scanAt(piece, Objects.requireNonNull(marks.get(part)), reverse)));
+          .forEach((piece, part) ->
+              found.addAll(
+                  reverse ? 0 : found.size(),
+                  part.scanAt(piece, Objects.requireNonNull(marks.get(part)), reverse)));
       return listed(found, reverse);
     };
   }
@@ -240,6 +239,7 @@ public abstract sealed class TransactionAttempt implements Transaction, Transact
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public final @Nullable Throwable committed(Commit commit) {
     Throwable first = null;
     for (Consumer<Commit> listener : listeners) {

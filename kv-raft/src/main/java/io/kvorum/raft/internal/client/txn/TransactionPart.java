@@ -64,11 +64,10 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
     CompletableFuture<Commit> commit =
         write
             .reply()
-            .thenApply(
-                reply -> {
-                  ended.accept(reply.outcomes().get(0));
-                  return group.writes().committed(reply);
-                });
+            .thenApply(reply -> {
+              ended.accept(reply.outcomes().get(0));
+              return group.writes().committed(reply);
+            });
     return open.deferredKeys().isEmpty()
         ? new GroupWrites.Submitted(deadline, write::giveUp, commit)
         : withNumbers(write, commit, deadline);
@@ -85,19 +84,17 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
           return write.giveUp(why, cause);
         };
     CompletableFuture<Commit> whole =
-        commit.thenCompose(
-            done ->
-                readNumbers(done.timestamp(), deadline)
-                    .handle(
-                        (read, error) -> {
-                          if (error != null) {
-                            throw giveUp.because(
-                                "the write is committed, but reading the results of its"
-                                    + " numeric updates timed out",
-                                CompletionCause.of(error));
-                          }
-                          return done;
-                        }));
+        commit.thenCompose(done ->
+            readNumbers(done.timestamp(), deadline)
+                .handle((read, error) -> {
+                  if (error != null) {
+                    throw giveUp.because(
+                        "the write is committed, but reading the results of its"
+                            + " numeric updates timed out",
+                        CompletionCause.of(error));
+                  }
+                  return done;
+                }));
     return new GroupWrites.Submitted(
         deadline, giveUp, whole.whenComplete((done, error) -> inDoubt.complete(false)));
   }

@@ -45,13 +45,12 @@ public record AnyNode(List<String> given, Supplier<Collection<String>> others) {
     Map<String, String> reasons = new LinkedHashMap<>();
     return askEach(given, links, call, deadline, reasons)
         .or(() -> askEach(others.get(), links, call, deadline, reasons))
-        .orElseThrow(
-            () ->
-                new UnavailableException(
-                    reasons.isEmpty()
-                        ? "cannot send the request: no member of the cluster is known yet"
-                        : String.join("; ", reasons.values()),
-                    null));
+        .orElseThrow(() ->
+            new UnavailableException(
+                reasons.isEmpty()
+                    ? "cannot send the request: no member of the cluster is known yet"
+                    : String.join("; ", reasons.values()),
+                null));
   }
 
   private static Optional<ResultProto> askEach(
@@ -70,11 +69,10 @@ public record AnyNode(List<String> given, Supplier<Collection<String>> others) {
         CompletableFuture<Response<PeerAnswer.Result>> response =
             links
                 .call(address, new PeerRequest.Call(call), ticker, millis)
-                .thenApply(
-                    ended -> {
-                      ended.answer().map(PeerAnswer.Result::result).ifPresent(answered::complete);
-                      return ended;
-                    });
+                .thenApply(ended -> {
+                  ended.answer().map(PeerAnswer.Result::result).ifPresent(answered::complete);
+                  return ended;
+                });
         asked.put(address, response);
         CompletableFuture<Object> turn = CompletableFuture.anyOf(answered, response);
         Blocking.join(ticker.completeOnTimeout(turn, false, millis / 4, TimeUnit.MILLISECONDS));
@@ -87,9 +85,8 @@ public record AnyNode(List<String> given, Supplier<Collection<String>> others) {
     if (answered.isDone()) {
       return Optional.of(Blocking.join(answered));
     }
-    asked.forEach(
-        (address, response) ->
-            reasons.put(address, address + ": " + Blocking.join(response).why()));
+    asked.forEach((address, response) ->
+        reasons.put(address, address + ": " + Blocking.join(response).why()));
     return Optional.empty();
   }
 }

@@ -6,7 +6,6 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ProcessName;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.client.KvClient;
@@ -113,7 +112,7 @@ public final class RemoteCluster implements AutoCloseable {
   private volatile @Nullable CatalogRoutes routes;
 
   private volatile boolean closed;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private final Map<RemoteGroup, Router> routers = new HashMap<>();
@@ -144,7 +143,7 @@ public final class RemoteCluster implements AutoCloseable {
   /** For a service: connects in the background, and talks to the leaders. */
   public static RemoteCluster start(ClientSettings settings) {
     RemoteCluster started = new RemoteCluster(begin(settings), false);
-    RemoteGroup unused = started.first();
+    var _ = started.first();
     return started;
   }
 
@@ -285,12 +284,11 @@ public final class RemoteCluster implements AutoCloseable {
     return group
         .answeringLeader()
         .map(leader -> HealthAnswer.yes("the leader " + leader + " answers" + history))
-        .orElseGet(
-            () ->
-                HealthAnswer.no(
-                    denial()
-                        .map(KvException::getMessage)
-                        .orElse(group.absence().orElse("no leader answers"))));
+        .orElseGet(() ->
+            HealthAnswer.no(
+                denial()
+                    .map(KvException::getMessage)
+                    .orElse(group.absence().orElse("no leader answers"))));
   }
 
   /** See {@link io.kvorum.raft.KvorumClient#diagnose}. */
@@ -337,7 +335,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private CatalogRoutes routes() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       CatalogRoutes kept = routes;
       if (kept == null) {
         kept =
@@ -391,7 +389,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private Router router(RemoteGroup remote, @Nullable String name) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       StoreId store =
           name == null
               ? new StoreId(GroupSettings.idOf(cluster), known::history)
@@ -411,7 +409,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private RemoteGroup first() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       RemoteGroup group = first;
       if (group == null) {
         group = open(GroupSettings.idOf(cluster), null);
@@ -422,8 +420,8 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private RemoteGroup additional(String name) {
-    try (var held = mutex.hold()) {
-      RemoteGroup unused = first(); // it tells the nodes
+    synchronized (mutex) {
+      var _ = first(); // it tells the nodes
       UUID group = GroupSettings.groupId(cluster, name);
       return additional.computeIfAbsent(name, missing -> open(group, group));
     }
@@ -465,7 +463,7 @@ public final class RemoteCluster implements AutoCloseable {
     if (followed != null && !closed) {
       followed.finishCommits();
     }
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (closed) {
         return;
       }
@@ -480,12 +478,12 @@ public final class RemoteCluster implements AutoCloseable {
     long seconds = isCallback ? 0 : CALLBACK_SECONDS;
     boolean isInterrupted = Thread.interrupted();
     try {
-      boolean unused = context.subscriptions().awaitEnd(TimeUnit.SECONDS.toMillis(seconds));
+      var _ = context.subscriptions().awaitEnd(TimeUnit.SECONDS.toMillis(seconds));
     } catch (InterruptedException e) {
       isInterrupted = true;
     }
     try {
-      boolean unused = context.threads().end(seconds);
+      var _ = context.threads().end(seconds);
     } catch (InterruptedException e) {
       isInterrupted = true;
     }

@@ -88,12 +88,11 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
     return age()
         .or(() -> ages(node -> true).max(Comparator.naturalOrder()))
         .filter(age -> age.compareTo(OLD) >= 0)
-        .map(
-            age ->
-                Topic.BACKUPS.finding(
-                    "Backups are behind. %s. Read the log of the keeper; only a ready node becomes"
-                        + " one.",
-                    restorable()));
+        .map(age ->
+            Topic.BACKUPS.finding(
+                "Backups are behind. %s. Read the log of the keeper; only a ready node becomes"
+                    + " one.",
+                restorable()));
   }
 
   private String restorable() {

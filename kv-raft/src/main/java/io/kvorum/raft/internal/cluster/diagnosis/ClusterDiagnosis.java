@@ -99,29 +99,25 @@ public final class ClusterDiagnosis {
     SortedMap<String, FindingsProto> reports = new TreeMap<>();
     Set<String> mute = new HashSet<>();
     askOthers(view)
-        .forEach(
-            (node, asked) -> {
-              Response<PeerAnswer.Result> response = Blocking.join(asked);
-              response
-                  .answer()
-                  .ifPresent(answer -> reports.put(node, answer.result().getFindings()));
-              if (!response.isAnswered()) {
-                mute.add(node);
-                found.add(notExamined(node, response));
-              }
-            });
+        .forEach((node, asked) -> {
+          Response<PeerAnswer.Result> response = Blocking.join(asked);
+          response.answer().ifPresent(answer -> reports.put(node, answer.result().getFindings()));
+          if (!response.isAnswered()) {
+            mute.add(node);
+            found.add(notExamined(node, response));
+          }
+        });
     reports.put(self(), own.find(mute::contains));
     if (view.groups().get(0).leader() != null) {
       found.addAll(own.sharedLocks());
     }
     BackupFindings backups = new BackupFindings(new TreeMap<>());
-    reports.forEach(
-        (node, report) -> {
-          found.addAll(report.getFindingsList());
-          if (report.hasBackups()) {
-            backups.nodes().put(node, report.getBackups());
-          }
-        });
+    reports.forEach((node, report) -> {
+      found.addAll(report.getFindingsList());
+      if (report.hasBackups()) {
+        backups.nodes().put(node, report.getBackups());
+      }
+    });
     backups.problem().ifPresent(found::add);
     boolean haveAllReported = reports.keySet().containsAll(view.nodes().keySet());
     return new Report(

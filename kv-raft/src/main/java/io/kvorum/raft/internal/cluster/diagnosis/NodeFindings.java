@@ -98,16 +98,15 @@ public final class NodeFindings {
     certificate().ifPresent(found::add);
     lostReadLease(running).ifPresent(found::add);
     replicas.additional().values().forEach(own -> failingBackups(own).ifPresent(found::add));
-    running.forEach(
-        (name, replica) -> {
-          found.addAll(hotKeys(name, replica));
-          if (replica.leader().filter(standsInFor.or(context.id()::equals)).isPresent()) {
-            found.addAll(orWhyNot("growth" + where(name), () -> growth(name, replica, deadline)));
-            if (!name.equals(Layout.FIRST) && !sharding.knownGroups().contains(name)) {
-              found.addAll(locks(replica::kv, where(name), List.of("--group", name), deadline));
-            }
-          }
-        });
+    running.forEach((name, replica) -> {
+      found.addAll(hotKeys(name, replica));
+      if (replica.leader().filter(standsInFor.or(context.id()::equals)).isPresent()) {
+        found.addAll(orWhyNot("growth" + where(name), () -> growth(name, replica, deadline)));
+        if (!name.equals(Layout.FIRST) && !sharding.knownGroups().contains(name)) {
+          found.addAll(locks(replica::kv, where(name), List.of("--group", name), deadline));
+        }
+      }
+    });
     FindingsProto.Builder all = FindingsProto.newBuilder();
     found.stream()
         .sorted(Comparator.comparingInt(Finding::getRank))
@@ -154,12 +153,11 @@ public final class NodeFindings {
         .blobs()
         .store()
         .failure()
-        .map(
-            why ->
-                Topic.FAILED_BLOBS.finding(
-                    "%s cannot store large values: an fsync of their folder has failed: %s. Check"
-                        + " the disk, and restart the node.",
-                    context.id(), DiskError.reason(why)));
+        .map(why ->
+            Topic.FAILED_BLOBS.finding(
+                "%s cannot store large values: an fsync of their folder has failed: %s. Check"
+                    + " the disk, and restart the node.",
+                context.id(), DiskError.reason(why)));
   }
 
   private Optional<Finding> slowDisk(Collection<Replica> running) {
@@ -167,33 +165,30 @@ public final class NodeFindings {
     return running.stream()
         .flatMap(replica -> replica.state().observation().fsyncs().slowMedian().stream())
         .max(Comparator.naturalOrder())
-        .map(
-            median ->
-                Topic.SLOW_DISK.finding(
-                    "The disk of %s is slow: an fsync takes %s. %s",
-                    context.id(),
-                    Amounts.time(median),
-                    leads
-                        ? "It is a leader, so writes wait for it. Check the disk, or restart the"
-                            + " node to move the leadership."
-                        : "Writes wait for it when another node is away. Check the disk."));
+        .map(median ->
+            Topic.SLOW_DISK.finding(
+                "The disk of %s is slow: an fsync takes %s. %s",
+                context.id(),
+                Amounts.time(median),
+                leads
+                    ? "It is a leader, so writes wait for it. Check the disk, or restart the"
+                        + " node to move the leadership."
+                    : "Writes wait for it when another node is away. Check the disk."));
   }
 
   private Optional<Finding> coldReads(SortedMap<String, Replica> running) {
     return running.entrySet().stream()
-        .map(
-            each ->
-                Map.entry(
-                    each.getKey(), each.getValue().kv().internals().diskReads().recentApplyWait()))
+        .map(each ->
+            Map.entry(
+                each.getKey(), each.getValue().kv().internals().diskReads().recentApplyWait()))
         .max(Map.Entry.comparingByValue())
         .filter(most -> most.getValue() >= MIN_APPLY_WAIT)
-        .map(
-            most ->
-                Topic.COLD_READS.finding(
-                    "Reads of the disk hold up writes on %s%s: it has waited for them for %s %% of"
-                        + " the last 10 s. The keys in use do not fit its caches. After a start,"
-                        + " this is expected. Otherwise, give it more memory or a faster disk.",
-                    context.id(), where(most.getKey()), Math.round(100 * most.getValue())));
+        .map(most ->
+            Topic.COLD_READS.finding(
+                "Reads of the disk hold up writes on %s%s: it has waited for them for %s %% of"
+                    + " the last 10 s. The keys in use do not fit its caches. After a start,"
+                    + " this is expected. Otherwise, give it more memory or a faster disk.",
+                context.id(), where(most.getKey()), Math.round(100 * most.getValue())));
   }
 
   private Optional<Finding> lostReadLease(SortedMap<String, Replica> running) {
@@ -201,13 +196,12 @@ public final class NodeFindings {
         .map(each -> Map.entry(each.getKey(), each.getValue().leaseLapses()))
         .max(Map.Entry.comparingByValue())
         .filter(most -> most.getValue() >= MIN_LAPSES)
-        .map(
-            most ->
-                Topic.READ_LEASE.finding(
-                    "%s keeps losing its read lease%s: it has lately held up writes %s times. Its reads ask"
-                        + " the leader meanwhile. Check its pauses, disk and network, or turn its local"
-                        + " reads off.",
-                    context.id(), where(most.getKey()), Amounts.count(most.getValue())));
+        .map(most ->
+            Topic.READ_LEASE.finding(
+                "%s keeps losing its read lease%s: it has lately held up writes %s times. Its reads ask"
+                    + " the leader meanwhile. Check its pauses, disk and network, or turn its local"
+                    + " reads off.",
+                context.id(), where(most.getKey()), Amounts.count(most.getValue())));
   }
 
   private Optional<Finding> failingBackups(HostedReplica group) {
@@ -215,11 +209,10 @@ public final class NodeFindings {
         .running()
         .flatMap(replica -> groupBackups.apply(group))
         .flatMap(BackupStatus::problem)
-        .map(
-            why ->
-                Topic.BACKUPS.finding(
-                    "The backups of group %s fail on %s: %s. Check the folder or bucket.",
-                    group.name(), context.id(), DiskError.reason(why)));
+        .map(why ->
+            Topic.BACKUPS.finding(
+                "The backups of group %s fail on %s: %s. Check the folder or bucket.",
+                group.name(), context.id(), DiskError.reason(why)));
   }
 
   private Optional<Finding> certificate() {
@@ -229,27 +222,25 @@ public final class NodeFindings {
         .transport()
         .expires()
         .filter(soon::isAfter)
-        .map(
-            end ->
-                Topic.CERTIFICATE.finding(
-                    "The certificate of %s ends at %s. Renew it; no restart is needed.",
-                    context.id(), end));
+        .map(end ->
+            Topic.CERTIFICATE.finding(
+                "The certificate of %s ends at %s. Renew it; no restart is needed.",
+                context.id(), end));
   }
 
   private static List<Finding> hotKeys(String group, Replica replica) {
     return replica.hotKeys().hottest().stream()
         .limit(MAX_OF_GROUP)
-        .map(
-            hot ->
-                Topic.HOT_KEY.finding(
-                    "The key %s%s is hot: in the last minute it had %s conflicts, and for %s a queue"
-                        + " of transactions, which waited up to %s. Shorten these transactions,"
-                        + " spread the value over several keys, or use a counter or an update.",
-                    KeyText.of(hot.key().toByteArray()),
-                    where(group),
-                    Amounts.count(hot.conflicts()),
-                    Amounts.time(Duration.ofNanos(hot.turnNanos())),
-                    Amounts.time(Duration.ofNanos(hot.longestWaitNanos()))))
+        .map(hot ->
+            Topic.HOT_KEY.finding(
+                "The key %s%s is hot: in the last minute it had %s conflicts, and for %s a queue"
+                    + " of transactions, which waited up to %s. Shorten these transactions,"
+                    + " spread the value over several keys, or use a counter or an update.",
+                KeyText.of(hot.key().toByteArray()),
+                where(group),
+                Amounts.count(hot.conflicts()),
+                Amounts.time(Duration.ofNanos(hot.turnNanos())),
+                Amounts.time(Duration.ofNanos(hot.longestWaitNanos()))))
         .toList();
   }
 

@@ -76,12 +76,11 @@ public record PrefixSizes(
     KeyRange keys = range.intersection(KeyRange.prefix(prefix));
     List<Name> names = names(prefix.length, keys);
     return names.stream()
-        .map(
-            name ->
-                measure(name.keys().intersection(keys), Math.max(1, SAMPLES / names.size()))
-                    .setPrefix(Protos.bytes(name.bytes()))
-                    .setIsKey(name.isKey())
-                    .build())
+        .map(name ->
+            measure(name.keys().intersection(keys), Math.max(1, SAMPLES / names.size()))
+                .setPrefix(Protos.bytes(name.bytes()))
+                .setIsKey(name.isKey())
+                .build())
         .toList();
   }
 

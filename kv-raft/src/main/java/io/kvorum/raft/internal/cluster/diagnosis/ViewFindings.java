@@ -26,19 +26,17 @@ final class ViewFindings {
     String ifGone = found.isEmpty() ? "; if it is gone for good, replace it" : "";
     boolean hasLeader = view.groups().get(0).leader() != null;
     view.nodes()
-        .forEach(
-            (node, address) -> {
-              if (view.failure(node).orElse(null) instanceof OtherHistory other) {
-                found.add(Topic.SILENT_NODE.finding("%s.", String.valueOf(other.getMessage())));
-              } else if (!view.hasAnswered(node)
-                  && !view.catalog().content().containsDrained(node)) {
-                found.add(
-                    Topic.SILENT_NODE.finding(
-                        "%s does not answer at %s. Start it or check the network%s.",
-                        node, address, ifGone));
-              }
-              ofNode(view, node, hasLeader, found);
-            });
+        .forEach((node, address) -> {
+          if (view.failure(node).orElse(null) instanceof OtherHistory other) {
+            found.add(Topic.SILENT_NODE.finding("%s.", String.valueOf(other.getMessage())));
+          } else if (!view.hasAnswered(node) && !view.catalog().content().containsDrained(node)) {
+            found.add(
+                Topic.SILENT_NODE.finding(
+                    "%s does not answer at %s. Start it or check the network%s.",
+                    node, address, ifGone));
+          }
+          ofNode(view, node, hasLeader, found);
+        });
     boolean isExplained = !found.isEmpty();
     for (Layout.Group group : view.groups()) {
 
@@ -72,15 +70,14 @@ final class ViewFindings {
       ReplicaStatusProto replica = view.replica(node, group);
       replica
           .getDiffersFromMap()
-          .forEach(
-              (other, index) -> {
-                if (!replica.hasFailure()
-                    && view.hasAnswered(other)
-                    && !view.replica(other, group).hasFailure()) {
-                  pairs.merge(
-                      String.join(" and ", new TreeSet<>(List.of(node, other))), index, Math::min);
-                }
-              });
+          .forEach((other, index) -> {
+            if (!replica.hasFailure()
+                && view.hasAnswered(other)
+                && !view.replica(other, group).hasFailure()) {
+              pairs.merge(
+                  String.join(" and ", new TreeSet<>(List.of(node, other))), index, Math::min);
+            }
+          });
     }
     return pairs.isEmpty()
         ? Optional.empty()
@@ -99,12 +96,11 @@ final class ViewFindings {
     NodeStatusProto status = view.status(node);
     int before = found.size();
     new TreeMap<>(status.getGroupsMap())
-        .forEach(
-            (group, replica) -> {
-              if (replica.hasFailure()) {
-                found.add(stopped(node, group, replica.getFailure()));
-              }
-            });
+        .forEach((group, replica) -> {
+          if (replica.hasFailure()) {
+            found.add(stopped(node, group, replica.getFailure()));
+          }
+        });
     status.getGroupsMap().values().stream()
         .filter(ReplicaStatusProto::hasBrokenLink)
         .map(ReplicaStatusProto::getBrokenLink)

@@ -128,11 +128,10 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
     public boolean survives(String node) {
       long left =
           voters.stream()
-              .filter(
-                  other ->
-                      !other.equals(node)
-                          && caughtUp.contains(other)
-                          && !faults.unfit().contains(other))
+              .filter(other ->
+                  !other.equals(node)
+                      && caughtUp.contains(other)
+                      && !faults.unfit().contains(other))
               .count();
       return !voters.contains(node) || left > voters.size() / 2;
     }

@@ -103,10 +103,9 @@ public final class LeaderMoves {
     Layout end = layout;
     refusals
         .keySet()
-        .removeIf(
-            step ->
-                !PlacementPlan.leaderSteps(end, List.of(end.group(step.group())), Set.of())
-                    .contains(step));
+        .removeIf(step ->
+            !PlacementPlan.leaderSteps(end, List.of(end.group(step.group())), Set.of())
+                .contains(step));
     return List.copyOf(refusals.values());
   }
 

@@ -140,12 +140,11 @@ public final class PlacementPlan {
           .filter(node -> !refused.contains(new Step(Step.Kind.LEAD, group.name(), node)))
           .min(Comparator.comparingInt(led).thenComparing(BY_NAME))
           .filter(idlest -> led.applyAsInt(leader) - led.applyAsInt(idlest) > 1)
-          .ifPresent(
-              idlest -> {
-                steps.add(new Step(Step.Kind.LEAD, group.name(), idlest));
-                leads.merge(leader, -1, Integer::sum);
-                leads.merge(idlest, 1, Integer::sum);
-              });
+          .ifPresent(idlest -> {
+            steps.add(new Step(Step.Kind.LEAD, group.name(), idlest));
+            leads.merge(leader, -1, Integer::sum);
+            leads.merge(idlest, 1, Integer::sum);
+          });
     }
     return steps;
   }
@@ -183,12 +182,8 @@ public final class PlacementPlan {
       Optional<String> lost =
           first.voters().stream().filter(node -> isGone(first, node)).max(BY_NAME);
       successor(first)
-          .ifPresent(
-              node ->
-                  take(
-                      lost.isPresent() ? Step.Kind.REMOVE : Step.Kind.ADD,
-                      first,
-                      lost.orElse(node)));
+          .ifPresent(node ->
+              take(lost.isPresent() ? Step.Kind.REMOVE : Step.Kind.ADD, first, lost.orElse(node)));
     } else {
       // The first group needs no copy, so this step does not wait for calm: the highest numbers may
       // go next.
@@ -314,10 +309,9 @@ public final class PlacementPlan {
     Map<String, String> bestOfZone = new HashMap<>();
     candidates(group)
         .filter(node -> !isUnsteady(node) && failedCopies(group, node) == 0)
-        .forEach(
-            node ->
-                bestOfZone.merge(
-                    layout.node(node).zone(), node, (a, b) -> byLoad.compare(a, b) < 0 ? a : b));
+        .forEach(node ->
+            bestOfZone.merge(
+                layout.node(node).zone(), node, (a, b) -> byLoad.compare(a, b) < 0 ? a : b));
     return bestOfZone.values().stream()
         .sorted(byLoad)
         .filter(node -> improves(group, node))

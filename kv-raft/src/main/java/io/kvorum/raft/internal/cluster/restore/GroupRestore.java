@@ -5,7 +5,6 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreReader;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Lineage;
@@ -15,7 +14,6 @@ import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.cluster.shard.routes.GroupForks;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
@@ -33,7 +31,7 @@ public final class GroupRestore {
   private final Replicas replicas;
   private final Sharding sharding;
   private final PlacementControl control;
-  private final Mutex restoring = new Mutex(); // taken before a change of the replicas
+  private final Object restoring = new Object(); // taken before a change of the replicas
 
   public GroupRestore(Replicas replicas, Sharding sharding, PlacementControl control) {
     this.first = replicas.first();
@@ -60,7 +58,7 @@ public final class GroupRestore {
         .level()
         .raise(
             FeatureLevel.FLOOR, context.scheduler().deadline(context.settings().requestTimeout()));
-    try (var held = restoring.hold()) {
+    synchronized (restoring) {
       try {
         Commit last =
             restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
@@ -95,7 +93,7 @@ public final class GroupRestore {
       }
       control.placeAlone(name);
       first.state().lifecycle().check();
-      HostedReplica unused = replicas.replace(name, scratch);
+      var _ = replicas.replace(name, scratch);
       return last;
     } finally {
       DurableFiles.deleteTree(scratch.path());

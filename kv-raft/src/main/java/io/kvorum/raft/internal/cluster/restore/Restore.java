@@ -147,7 +147,7 @@ public final class Restore {
       boolean isOfAll,
       Path scratch) {
     try {
-      Commit unused =
+      Commit _ =
           Folders.despitePruning(
               folder, () -> replay(store, blobs, folder, upTo, isOfAll, scratch), any -> true);
     } catch (IOException e) {
@@ -227,7 +227,7 @@ public final class Restore {
   private static void fillBlobs(
       CheckpointableStore store, LocalBlobs blobs, Path source, BackupManifest base) {
     Set<Blob> wanted = new LinkedHashSet<>();
-    long unused = BlobReads.visit(store, wanted::add);
+    long _ = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();
     try (Stage stage = Stage.ofBlobs("restoring", wanted)) {
       BlobIndex index = new BlobIndex(source);

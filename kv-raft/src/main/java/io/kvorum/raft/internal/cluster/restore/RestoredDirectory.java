@@ -135,7 +135,7 @@ public final class RestoredDirectory {
         RestorePoint.restoresAll(source, upTo) ? RestorePoint.newest(source, upTo) : null;
     StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
     try (MvccStore local = settings.node().environment().store(root.resolve("local"), options)) {
-      long unused = local.lastCommitTs(); // it is there now, and empty
+      var _ = local.lastCommitTs(); // it is there now, and empty
     }
     BlobStore blobs = BlobStore.open(root.resolve("parts"));
     Commit last;
@@ -168,7 +168,7 @@ public final class RestoredDirectory {
     DurableFiles.create(folder.path());
     try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
       lock.mark();
-      Commit unused =
+      var _ =
           new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, Set.of());
     }
     ReplicaIdentity.write(folder.path(), ofGroup);
@@ -203,12 +203,11 @@ public final class RestoredDirectory {
     PeerAddress self = settings.self().withPort(Math.max(1, settings.self().port()));
     return StateReads.placement(store).stream()
         .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
-        .<Request>map(
-            old ->
-                new Request.Routes(
-                    old.version(),
-                    old.restored(restored, self.id(), self.address()).toByteArray(),
-                    true))
+        .<Request>map(old ->
+            new Request.Routes(
+                old.version(),
+                old.restored(restored, self.id(), self.address()).toByteArray(),
+                true))
         .toList();
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.services;
 
-import io.kvorum.api.Routes;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.folder.Folders;
@@ -95,7 +94,7 @@ public final class KeptGroups implements GroupsArchiver.Groups {
     if (!view.isComplete()) {
       names.addAll(last != null ? last : lastInFolder());
     }
-    Optional<Routes> unused = sharding.routes(); // brings the known routes up to date
+    var _ = sharding.routes(); // brings the known routes up to date
     names.removeIf(name -> view.isAmbiguous(name) || sharding.isRetired(name));
     names.addAll(sharding.knownGroups());
     return names;

@@ -293,10 +293,9 @@ public final class NodeServices implements NodeExtension {
         .map(BackupKeeper::folder)
         .filter(folder -> name.matches(Pattern.quote(folder.toString()) + "/?"))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new InvalidArgumentException(
-                    "the requested bucket is not this cluster's backup bucket; a node can read only the bucket that is configured for its cluster's backups"));
+        .orElseThrow(() ->
+            new InvalidArgumentException(
+                "the requested bucket is not this cluster's backup bucket; a node can read only the bucket that is configured for its cluster's backups"));
   }
 
   /** The groups as a new backup into a folder sees them; null if another process writes it. */

@@ -155,7 +155,7 @@ final class RouteCalls {
         return ResultProto.newBuilder().setTimestamp(last.timestamp());
       }
       case JOIN -> {
-        String unused = groups.join(step.getGroup()).replica().awaitLeader(timeout);
+        var _ = groups.join(step.getGroup()).replica().awaitLeader(timeout);
       }
       case KIND_NOT_SET ->
           throw new InvalidArgumentException(

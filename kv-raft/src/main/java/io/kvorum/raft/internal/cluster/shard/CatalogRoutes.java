@@ -81,8 +81,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
             : first.group() instanceof RemoteGroup remote
                 ? remote.routes().sharded()
                 : new CompletableFuture<>();
-    CompletableFuture<Void> unused =
-        heard.thenRun(() -> idleWatches.forEach(wait -> wait.complete(0L)));
+    CompletableFuture<Void> _ = heard.thenRun(() -> idleWatches.forEach(wait -> wait.complete(0L)));
   }
 
   /**
@@ -104,7 +103,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
 
   /** Refuses further commits over several groups, and waits a second at most for the open ones. */
   public void finishCommits() {
-    boolean unused = Waiting.untilDone(shards.openCommits().close(), 1, shards.scheduler());
+    var _ = Waiting.untilDone(shards.openCommits().close(), 1, shards.scheduler());
   }
 
   /** The router that follows these routes. */
@@ -124,8 +123,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
 
   private RouteTable awaitTable(Deadline deadline) {
     if (catalog.knownVersion() == 0) {
-      Object unused =
-          Waiting.until(deadline, catalog.above(0, deadline), UnavailableException::new);
+      Object _ = Waiting.until(deadline, catalog.above(0, deadline), UnavailableException::new);
     }
     return shards.table();
   }
@@ -212,11 +210,10 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
     }
     return learnOfSharding(deadline)
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(isLock ? refusal : error))
-        .thenCompose(
-            isSharded ->
-                isSharded
-                    ? CompletableFuture.completedFuture(true)
-                    : CompletableFuture.failedFuture(refusal));
+        .thenCompose(isSharded ->
+            isSharded
+                ? CompletableFuture.completedFuture(true)
+                : CompletableFuture.failedFuture(refusal));
   }
 
   /* Whether the store is sharded, linearizable. If so, the catalog is known here afterwards. */
@@ -228,11 +225,10 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
                 .thenCompose(group -> group.timestamps().newest(deadline));
     return newest
         .thenCompose(ts -> findSharded(0))
-        .thenCompose(
-            isSharded ->
-                isSharded
-                    ? catalog.above(0, deadline).thenApply(Optional::isPresent)
-                    : CompletableFuture.completedFuture(false));
+        .thenCompose(isSharded ->
+            isSharded
+                ? catalog.above(0, deadline).thenApply(Optional::isPresent)
+                : CompletableFuture.completedFuture(false));
   }
 
   /** Reads the catalog in the background, if this process knows an older version than this one. */
@@ -250,7 +246,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
   /* After a failure, the next sign of a change asks again. */
   private void refresh(Function<Deadline, CompletableFuture<?>> question) {
     if (refreshing.compareAndSet(false, true)) {
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           CompletableFuture.completedFuture(shards.scheduler().deadline(BACKGROUND))
               .thenCompose(question::apply)
               .whenComplete((answer, error) -> refreshing.set(false));
@@ -268,21 +264,19 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
     }
     // A client that knows the catalog needs no answer of the first group.
     CompletableFuture<Boolean> known = followsCatalog() ? heard : learnOfSharding(deadline);
-    return known.thenCompose(
-        isSharded ->
-            !isSharded
-                ? unsharded.outcomeOf(id, deadline)
-                : shards
-                    .find(ordinal, deadline)
-                    .thenCompose(
-                        shard ->
-                            shard.isEmpty()
-                                ? CompletableFuture.completedFuture(new RequestOutcome.Forgotten())
-                                : shard
-                                    .get()
-                                    .access()
-                                    .outcomes()
-                                    .outcomeOf(GroupIds.inGroup(id), deadline)));
+    return known.thenCompose(isSharded ->
+        !isSharded
+            ? unsharded.outcomeOf(id, deadline)
+            : shards
+                .find(ordinal, deadline)
+                .thenCompose(shard ->
+                    shard.isEmpty()
+                        ? CompletableFuture.completedFuture(new RequestOutcome.Forgotten())
+                        : shard
+                            .get()
+                            .access()
+                            .outcomes()
+                            .outcomeOf(GroupIds.inGroup(id), deadline)));
   }
 
   @Override
@@ -307,7 +301,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
   public void wakeWhenSharded(CompletableFuture<Long> wait) {
     if (!wait.isDone()) {
       idleWatches.add(wait);
-      CompletableFuture<Long> unused = wait.whenComplete((ts, error) -> idleWatches.remove(wait));
+      CompletableFuture<Long> _ = wait.whenComplete((ts, error) -> idleWatches.remove(wait));
       if (heard.isDone()) {
         wait.complete(0L);
       }
@@ -321,7 +315,7 @@ public final class CatalogRoutes implements RouteSource, ShardingWatch.Routes {
 
   @Override
   public WatchedGroups groups(KeyRange range) {
-    RouteTable unused = awaitTable(shards.scheduler().deadline(BACKGROUND));
+    var _ = awaitTable(shards.scheduler().deadline(BACKGROUND));
     return new WatchedShards(shards, shards.pushes(), shards.watches(), range);
   }
 }

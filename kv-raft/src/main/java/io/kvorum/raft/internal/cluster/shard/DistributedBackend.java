@@ -168,9 +168,8 @@ final class DistributedBackend
           && begun
               .phases()
               .filter(phases -> phases.areSettledAt(begun.ts()))
-              .filter(
-                  phases ->
-                      shards.get(group).held().wereReadable(read, begun.ts(), phases.holdingsTs()))
+              .filter(phases ->
+                  shards.get(group).held().wereReadable(read, begun.ts(), phases.holdingsTs()))
               .isPresent();
     }
 
@@ -187,19 +186,16 @@ final class DistributedBackend
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return newest(start, run, deadline)
-        .thenCompose(
-            newest ->
-                readsTheSame(run, start, newest, deadline).thenApply(yes -> yes ? start : newest))
-        .thenCompose(
-            newest ->
-                newest.equals(start)
-                    ? checkHeld(run, deadline).thenApply(held -> Optional.<Start>empty())
-                    : CompletableFuture.completedFuture(Optional.of(newest)))
-        .exceptionallyCompose(
-            error ->
-                WrongShardException.isReasonOf(error)
-                    ? moved(start, deadline)
-                    : CompletableFuture.failedFuture(error));
+        .thenCompose(newest ->
+            readsTheSame(run, start, newest, deadline).thenApply(yes -> yes ? start : newest))
+        .thenCompose(newest ->
+            newest.equals(start)
+                ? checkHeld(run, deadline).thenApply(held -> Optional.<Start>empty())
+                : CompletableFuture.completedFuture(Optional.of(newest)))
+        .exceptionallyCompose(error ->
+            WrongShardException.isReasonOf(error)
+                ? moved(start, deadline)
+                : CompletableFuture.failedFuture(error));
   }
 
   /* Whether the commit records prove that another run, at the newest timestamps, would read the same. */
@@ -211,18 +207,17 @@ final class DistributedBackend
       OpenTransaction part = each.getValue();
       long ts = newest.timestamps().getOrDefault(each.getKey(), -1L);
       all =
-          all.thenCompose(
-              soFar ->
-                  soFar && part.canAdvanceTo(ts)
-                      ? shards
-                          .snapshots()
-                          .areUnchanged(
-                              shards.get(each.getKey()),
-                              KeySet.of(part.readSet()),
-                              part.snapshotTs(),
-                              ts,
-                              deadline)
-                      : CompletableFuture.completedFuture(false));
+          all.thenCompose(soFar ->
+              soFar && part.canAdvanceTo(ts)
+                  ? shards
+                      .snapshots()
+                      .areUnchanged(
+                          shards.get(each.getKey()),
+                          KeySet.of(part.readSet()),
+                          part.snapshotTs(),
+                          ts,
+                          deadline)
+                  : CompletableFuture.completedFuture(false));
     }
     return all;
   }
@@ -270,15 +265,14 @@ final class DistributedBackend
             wasNewest ? ReadOptions.atLeast(readTs) : newest,
             deadline)
         .thenApply(NarrowTimestamp::value)
-        .thenCompose(
-            ts -> {
-              CompletableFuture<Boolean> counts =
-                  wasNewest
-                      ? shards.snapshots().areUnchanged(shard, read, readTs, ts, deadline)
-                      : CompletableFuture.completedFuture(ts == readTs);
-              return counts.thenApply(
-                  yes -> yes ? start : new Start(start.table(), 0, Map.of(group, ts), read));
-            });
+        .thenCompose(ts -> {
+          CompletableFuture<Boolean> counts =
+              wasNewest
+                  ? shards.snapshots().areUnchanged(shard, read, readTs, ts, deadline)
+                  : CompletableFuture.completedFuture(ts == readTs);
+          return counts.thenApply(
+              yes -> yes ? start : new Start(start.table(), 0, Map.of(group, ts), read));
+        });
   }
 
   private CompletableFuture<Start> cut(Deadline deadline) {
@@ -293,9 +287,8 @@ final class DistributedBackend
       long ts = part.getValue().snapshotTs();
       if (!read.isEmpty()) {
         all =
-            all.thenCompose(
-                soFar ->
-                    shards.snapshots().checkHeld(shards.get(part.getKey()), read, ts, deadline));
+            all.thenCompose(soFar ->
+                shards.snapshots().checkHeld(shards.get(part.getKey()), read, ts, deadline));
       }
     }
     return all;
@@ -304,12 +297,11 @@ final class DistributedBackend
   /* Some keys are on their way: the body runs again where they are, or nearly so. */
   private CompletableFuture<Optional<Start>> moved(Start start, Deadline deadline) {
     return NewerRoutes.find(shards, start.table(), start.moves(), deadline)
-        .thenCompose(
-            table ->
-                start.cut() == 0
-                    ? CompletableFuture.completedFuture(
-                        new Start(table, 0, Map.of(), KeySet.NONE, false, start.moves() + 1))
-                    : cut(deadline))
+        .thenCompose(table ->
+            start.cut() == 0
+                ? CompletableFuture.completedFuture(
+                    new Start(table, 0, Map.of(), KeySet.NONE, false, start.moves() + 1))
+                : cut(deadline))
         .thenApply(Optional::of);
   }
 

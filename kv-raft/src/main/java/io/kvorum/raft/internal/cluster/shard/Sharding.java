@@ -123,7 +123,7 @@ public final class Sharding {
   /** Has the node answer for the store; before its first group starts. */
   public void register() {
     tasks.register(first.dispatcher());
-    boolean unused = firstRoutes.isSharded(0);
+    var _ = firstRoutes.isSharded(0);
   }
 
   /**
@@ -160,7 +160,7 @@ public final class Sharding {
 
   /* A catalog that comes with a checkpoint raises no event; the next poll finds it. */
   private void follow() {
-    boolean unused = firstRoutes.isSharded(0);
+    var _ = firstRoutes.isSharded(0);
     if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
       migrations.dispatch();
     }
@@ -169,16 +169,15 @@ public final class Sharding {
   /* The task may wait for other nodes; its next turn then comes later. */
   private void repeat(Runnable task) {
     Worker worker =
-        threads.worker(
-            () -> {
-              try {
-                task.run();
-              } catch (IllegalStateException | UnavailableException e) {
-                if (!closed) { // else the stores have closed under it
-                  throw e;
-                }
-              }
-            });
+        threads.worker(() -> {
+          try {
+            task.run();
+          } catch (IllegalStateException | UnavailableException e) {
+            if (!closed) { // else the stores have closed under it
+              throw e;
+            }
+          }
+        });
     scheduler.every(TransactionRecovery.EVERY.toNanos(), worker::start);
   }
 
@@ -189,7 +188,7 @@ public final class Sharding {
   }
 
   private void poll() {
-    boolean unused = firstRoutes.isSharded(0);
+    var _ = firstRoutes.isSharded(0);
     if (catalog.load().isPresent()) {
       migrations.poll();
     }
@@ -231,7 +230,7 @@ public final class Sharding {
     long elections = ELECTIONS_FOR_AN_ANSWER * first.server().electionMaxMillis();
     Deadline deadline = scheduler.deadline(Duration.ofMillis(Math.max(ANSWER_MILLIS, elections)));
     try {
-      long unused = shards.get(group).access().timestamps().awaitNewest(deadline);
+      var _ = shards.get(group).access().timestamps().awaitNewest(deadline);
       return true;
     } catch (UnavailableException e) {
       return false;
@@ -256,12 +255,8 @@ public final class Sharding {
    */
   public static List<String> groupsOf(StoreReader first, KeyRange range) {
     return StateReads.routes(first).stream()
-        .flatMap(
-            stored ->
-                RouteFormat.decode(stored.version(), stored.content())
-                    .routes()
-                    .parts(range)
-                    .stream())
+        .flatMap(stored ->
+            RouteFormat.decode(stored.version(), stored.content()).routes().parts(range).stream())
         .map(Routes.Part::group)
         .distinct()
         .toList();
@@ -270,9 +265,8 @@ public final class Sharding {
   /** The additional groups that hold keys, by the routes in a store of the first group. */
   public static List<String> groupsWithKeys(StoreReader first) {
     return StateReads.routes(first).stream()
-        .flatMap(
-            stored ->
-                RouteFormat.decode(stored.version(), stored.content()).routes().groups().stream())
+        .flatMap(stored ->
+            RouteFormat.decode(stored.version(), stored.content()).routes().groups().stream())
         .filter(group -> !group.equals(FIRST))
         .toList();
   }
@@ -318,7 +312,7 @@ public final class Sharding {
 
   private long lastOfFirstAlone(Deadline deadline) {
     // The log of an idle group stands still.
-    Reply unused =
+    Reply _ =
         Waiting.until(
             deadline, first.urgently(new Request.Clock(0), deadline), UnavailableException::new);
     long ts = first.readTimestamps().awaitNewest(deadline);
@@ -343,7 +337,7 @@ public final class Sharding {
    */
   public void balance(Duration maxWait, Function<Deadline, List<String>> leaders) {
     Deadline deadline = scheduler.deadline(maxWait);
-    Object unused = catalog.awaitNewest(deadline);
+    var _ = catalog.awaitNewest(deadline);
     new Balancing(shards, migrations, tasks, deadline).run(leaders.apply(deadline));
   }
 
@@ -353,12 +347,11 @@ public final class Sharding {
     Map<String, Optional<String>> leaders = new HashMap<>();
     return table.stream()
         .flatMap(known -> known.ranges().stream())
-        .map(
-            part ->
-                new RoutedRange(
-                    part.keys(),
-                    part.group(),
-                    leaders.computeIfAbsent(part.group(), group -> shards.get(group).leader())))
+        .map(part ->
+            new RoutedRange(
+                part.keys(),
+                part.group(),
+                leaders.computeIfAbsent(part.group(), group -> shards.get(group).leader())))
         .toList();
   }
 
@@ -402,7 +395,7 @@ public final class Sharding {
 
   /* The log of an idle group also comes up to the present. */
   private void push(String group, long ts, Deadline deadline) {
-    Boolean unused =
+    Boolean _ =
         Waiting.until(
             deadline,
             shards.pushes().push(shards.get(group).access(), ts, deadline),
@@ -470,7 +463,7 @@ public final class Sharding {
 
   /** The catalog of placement, linearizable. */
   public PlacementCatalog placement(Deadline deadline) {
-    Object unused = catalog.awaitNewest(deadline);
+    var _ = catalog.awaitNewest(deadline);
     return catalog.placement();
   }
 

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.cluster.shard;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupClient;
@@ -65,9 +64,9 @@ final class Shards implements ShardDirectory, AutoCloseable {
   private final CatalogRoutes routes;
   private final Map<String, Shard> known = new ConcurrentHashMap<>();
 
-  /* A ConcurrentHashMap would dial inside a monitor. The mutex opens each group once. */
+  /* The mutex opens each group once. A ConcurrentHashMap must not compute for as long as a dial. */
   private final Map<String, RemoteGroup> far = new ConcurrentSkipListMap<>();
-  private final Mutex opening = new Mutex();
+  private final Object opening = new Object();
   private final TimestampSource globalTimestamps;
   private final Snapshots snapshots;
   private final TimestampPush pushes;
@@ -155,10 +154,8 @@ final class Shards implements ShardDirectory, AutoCloseable {
   public RouteTable table() {
     return catalog
         .known()
-        .orElseThrow(
-            () ->
-                new UnavailableException(
-                    "no routes are defined: no group holds the keys yet", null));
+        .orElseThrow(() ->
+            new UnavailableException("no routes are defined: no group holds the keys yet", null));
   }
 
   @Override
@@ -197,7 +194,7 @@ final class Shards implements ShardDirectory, AutoCloseable {
   RemoteGroup far(String name) {
     RemoteGroup group = far.get(name);
     if (group == null) {
-      try (var held = opening.hold()) {
+      synchronized (opening) {
         group = far.computeIfAbsent(name, elsewhere);
       }
     }
@@ -239,7 +236,7 @@ final class Shards implements ShardDirectory, AutoCloseable {
             ? at.timestamp()
             : options instanceof ReadOptions.AtLeast atLeast ? atLeast.commitTs() : 0;
     if (ts > group.lastCommitTs() && ts <= highestCommitTs()) {
-      Object unused = pushes.push(group, ts, deadline);
+      var _ = pushes.push(group, ts, deadline);
     }
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.wire.Blob;
 import java.time.Duration;
 import java.util.HashSet;
@@ -29,7 +28,7 @@ public final class BlobBacklog {
   private final LongSupplier applied;
   private final Supplier<Set<String>> others;
   private final LongSupplier nanoTime;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex.
   private final Set<Blob> wanted = new LinkedHashSet<>();
@@ -61,7 +60,7 @@ public final class BlobBacklog {
    * references.
    */
   public boolean isDone(long index, Duration grace) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return heldIndex >= index
           && (wanted.isEmpty() || nanoTime.getAsLong() - wantedSinceNanos < grace.toNanos());
     }
@@ -69,14 +68,14 @@ public final class BlobBacklog {
 
   /** The number of blobs that the newest pass has still to fetch. */
   public int wanted() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return wanted.size();
     }
   }
 
   /** The number of blobs that no member holds. */
   public int lost() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return lost.size();
     }
   }
@@ -84,7 +83,7 @@ public final class BlobBacklog {
   /** Removes the blobs that the current members do not hold. */
   public void dropLost(Set<Blob> blobs) {
     Set<String> members = others.get();
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (members.equals(asked)) {
         blobs.removeAll(lost);
       }
@@ -93,7 +92,7 @@ public final class BlobBacklog {
 
   /** Notes that the blobs up to a log index are waited for; returns whether that index is new. */
   public boolean await(long index) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       boolean isNews = index > Math.max(awaitedIndex, heldIndex);
       awaitedIndex = Math.max(awaitedIndex, index);
       return isNews;
@@ -101,14 +100,14 @@ public final class BlobBacklog {
   }
 
   boolean isAwaited() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return awaitedIndex > heldIndex;
     }
   }
 
   /** The store referred to no blob at this log index, so no pass is needed. */
   public void noneAt(long index) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       heldIndex = Math.max(heldIndex, index);
     }
   }
@@ -123,7 +122,7 @@ public final class BlobBacklog {
     long index = applied.getAsLong();
     Set<String> members = others.get();
     Set<Blob> missing = search.get();
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       passIndex = index;
       lost.retainAll(members.equals(asked) ? missing : Set.of());
       asked = members;
@@ -140,7 +139,7 @@ public final class BlobBacklog {
 
   /** Records that a blob of this pass is now here, or is lost. */
   void settle(Blob blob, boolean isHere) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       wanted.remove(blob);
       if (isHere) {
         lost.remove(blob);

@@ -38,27 +38,25 @@ public record BlobHolders(Peers peers) {
       asked.add(
           peers
               .call(voter, new PeerRequest.HoldsBlobs(index, upload))
-              .thenApply(
-                  response -> {
-                    if (response.isAnswered()) {
-                      holders.add(voter);
-                    } else {
-                      failures.put(voter, response.why());
-                    }
-                    return voters.isMajority(holders) && end.complete(null);
-                  }));
+              .thenApply(response -> {
+                if (response.isAnswered()) {
+                  holders.add(voter);
+                } else {
+                  failures.put(voter, response.why());
+                }
+                return voters.isMajority(holders) && end.complete(null);
+              }));
     }
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-            .thenApply(
-                nothing ->
-                    end.completeExceptionally(
-                        new UnavailableException(
-                            "some large values are not yet replicated to a majority of the voters "
-                                + all
-                                + ": "
-                                + failures,
-                            null)));
+            .thenApply(nothing ->
+                end.completeExceptionally(
+                    new UnavailableException(
+                        "some large values are not yet replicated to a majority of the voters "
+                            + all
+                            + ": "
+                            + failures,
+                        null)));
     return end;
   }
 }

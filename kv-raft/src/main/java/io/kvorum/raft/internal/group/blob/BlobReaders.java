@@ -63,11 +63,10 @@ public final class BlobReaders {
   /** The first digits of the hashes of the blobs that the other readers keep. */
   LongStream kept() {
     return open.keySet().stream()
-        .flatMapToLong(
-            reader -> {
-              long[] kept = reader.kept;
-              return kept == null ? LongStream.empty() : LongStream.of(kept);
-            });
+        .flatMapToLong(reader -> {
+          long[] kept = reader.kept;
+          return kept == null ? LongStream.empty() : LongStream.of(kept);
+        });
   }
 
   /** The first digits of a hash. A collision is unlikely at any realistic number of blobs. */

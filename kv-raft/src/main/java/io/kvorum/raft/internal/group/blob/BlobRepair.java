@@ -163,7 +163,7 @@ public final class BlobRepair implements AutoCloseable {
 
   private Set<Blob> missing(BlobUser user) {
     Set<Blob> missing = new LinkedHashSet<>();
-    long unused =
+    long _ =
         poll(
             user,
             blob -> {
@@ -212,7 +212,7 @@ public final class BlobRepair implements AutoCloseable {
       Optional<long[]> wanted = wanted();
       if (wanted.isPresent()) {
         for (String hash : unwanted) {
-          boolean unused = !isIn(wanted.get(), hash) && store.delete(hash);
+          var _ = !isIn(wanted.get(), hash) && store.delete(hash);
         }
         unwanted = Set.of();
         polledNanos = now;
@@ -257,6 +257,6 @@ public final class BlobRepair implements AutoCloseable {
   @Override
   public void close() {
     worker.stop();
-    boolean unused = worker.awaitEnd(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = worker.awaitEnd(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -77,7 +77,7 @@ public final class BlobReplicator {
     BlobHolders holders = new BlobHolders(peers);
     while (true) {
       try {
-        Void unused =
+        Void _ =
             Waiting.until(
                 deadline, holders.check(voters.get(), index, upload), UnavailableException::new);
         return;
@@ -165,7 +165,7 @@ public final class BlobReplicator {
             deadline
                 .ticker()
                 .completeOnTimeout(sent, false, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-        boolean unused = Waiting.until(deadline, end, UnavailableException::new);
+        boolean _ = Waiting.until(deadline, end, UnavailableException::new);
       }
       if (counts(held)) {
         return;
@@ -195,23 +195,22 @@ public final class BlobReplicator {
       sent.add(
           peers
               .call(voter, request)
-              .thenApply(
-                  response -> {
-                    node.unanswered().merge(voter, -1, Integer::sum);
-                    share.release();
-                    PeerAnswer.BlobStored stored = response.answer().orElse(null);
-                    if (stored != null) {
-                      held.holders().add(voter);
-                      if (stored.busy()) {
-                        others.seen();
-                      }
-                    } else {
-                      failures.put(voter, response.why());
-                    }
-                    return now.isMajority(held.holders()) && end.complete(true);
-                  }));
+              .thenApply(response -> {
+                node.unanswered().merge(voter, -1, Integer::sum);
+                share.release();
+                PeerAnswer.BlobStored stored = response.answer().orElse(null);
+                if (stored != null) {
+                  held.holders().add(voter);
+                  if (stored.busy()) {
+                    others.seen();
+                  }
+                } else {
+                  failures.put(voter, response.why());
+                }
+                return now.isMajority(held.holders()) && end.complete(true);
+              }));
     }
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new))
             .thenApply(nothing -> end.complete(false));
     return end;

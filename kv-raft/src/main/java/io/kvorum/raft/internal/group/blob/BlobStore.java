@@ -205,7 +205,7 @@ public final class BlobStore implements LocalBlobs {
 
   /** As {@link #read}, to find damage, see {@link #has}; returns the length of its file. */
   public long verify(String sha256) {
-    byte[] unused = verified(sha256);
+    var _ = verified(sha256);
     return file(sha256).toFile().length();
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.Platform;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Queue;
@@ -64,6 +64,16 @@ final class UncachedFiles {
     DurableFiles.write(file, content);
   }
 
+  /* By name, because javac has a warning for this class that cannot be suppressed. */
+  private static OpenOption direct() {
+    try {
+      return (OpenOption)
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+    } catch (ReflectiveOperationException e) {
+      throw new UnsupportedOperationException(e);
+    }
+  }
+
   private void writePast(Path file, ByteBuffer content) throws IOException {
     ByteBuffer known = buffers.poll();
     ByteBuffer buffer =
@@ -77,14 +87,14 @@ final class UncachedFiles {
                 StandardOpenOption.CREATE,
                 StandardOpenOption.TRUNCATE_EXISTING,
                 StandardOpenOption.WRITE,
-                ExtendedOpenOption.DIRECT))) {
+                direct()))) {
       int end = content.limit();
       while (content.position() < end) {
         content.limit(Math.min(end, content.position() + BUFFER_BYTES));
         buffer.clear().limit(content.remaining());
         buffer.put(content).flip();
         while (buffer.hasRemaining()) {
-          int unused = channel.write(buffer);
+          var _ = channel.write(buffer);
         }
       }
       channel.force(true);

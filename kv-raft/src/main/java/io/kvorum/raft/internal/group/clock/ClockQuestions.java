@@ -68,17 +68,14 @@ public final class ClockQuestions {
 
   private void ask(String replica) {
     long now = ticker.nanos();
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         peers
             .call(replica, new PeerRequest.Clock())
-            .thenAccept(
-                response -> {
-                  response
-                      .answer()
-                      .ifPresent(reply -> clock.heard(replica, reply.epochMillis(), now));
-                  if (response.failure().isEmpty()) { // a replica that refuses will refuse again
-                    answered.add(replica);
-                  }
-                });
+            .thenAccept(response -> {
+              response.answer().ifPresent(reply -> clock.heard(replica, reply.epochMillis(), now));
+              if (response.failure().isEmpty()) { // a replica that refuses will refuse again
+                answered.add(replica);
+              }
+            });
   }
 }

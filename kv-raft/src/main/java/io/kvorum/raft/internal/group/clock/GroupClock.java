@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.clock;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.api.internal.time.SkippedTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,7 +47,7 @@ public final class GroupClock {
   /** Where the log was when the log was found ahead of the clocks; null while it is not. */
   private volatile @Nullable Reading logAhead;
 
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private final Map<String, Reading> others = new HashMap<>();
@@ -115,7 +114,7 @@ public final class GroupClock {
    * still, or nothing would expire.
    */
   public void logIsAt(long logMillis) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       long millis = logMillis - skippedMillis();
       long now = nanoTime.getAsLong();
       long time = clocksAt(now);
@@ -145,7 +144,7 @@ public final class GroupClock {
 
   /** Another replica was asked for its clock at that moment, and has just answered. */
   public void heard(String replica, long millis, long askedNanos) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       long took = nanoTime.getAsLong() - askedNanos;
       if (took <= SLOW_ANSWER_NANOS || !others.containsKey(replica)) {
         long doubt = TimeUnit.NANOSECONDS.toMillis(took / 2) + 1;
@@ -166,7 +165,7 @@ public final class GroupClock {
    *     stays {@linkplain #pendingStep pending}
    */
   void compare(boolean mayStep) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       long now = nanoTime.getAsLong();
       long own = epochMillis.getAsLong();
       long expected = agreed.at(now);
@@ -192,7 +191,7 @@ public final class GroupClock {
 
   /** The time that this clock would tell now, if the last comparison has held a step back. */
   public OptionalLong pendingStep() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return pending == null
           ? OptionalLong.empty()
           : OptionalLong.of(pending.at(nanoTime.getAsLong()) + skippedMillis());

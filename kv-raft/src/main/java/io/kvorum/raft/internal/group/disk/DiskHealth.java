@@ -161,15 +161,14 @@ public final class DiskHealth {
   void tick(long nowMillis) {
     reserve.poll();
     if (sample(nowMillis)) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           group
               .nodeStatuses()
               .thenApply(this::successors)
-              .thenCompose(
-                  successors ->
-                      successors.isEmpty()
-                          ? CompletableFuture.<Void>completedFuture(null)
-                          : group.handOverTo(successors))
+              .thenCompose(successors ->
+                  successors.isEmpty()
+                      ? CompletableFuture.<Void>completedFuture(null)
+                      : group.handOverTo(successors))
               .whenComplete((nothing, error) -> consulted(error));
     }
   }

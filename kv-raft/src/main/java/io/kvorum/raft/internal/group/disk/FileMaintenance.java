@@ -254,7 +254,7 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
     }
     scrubber.remove(this);
     files.cancelCompaction();
-    boolean unused = Waiting.untilDone(last, CLOSE_SECONDS, scheduler);
+    var _ = Waiting.untilDone(last, CLOSE_SECONDS, scheduler);
   }
 
   private interface Work {

@@ -52,11 +52,10 @@ public final class Scrubber implements AutoCloseable {
   /** Begins with the blobs of large values. */
   public static Scrubber start(Scheduler scheduler, BlobStore store) {
     Scrubber scrubber = new Scrubber(scheduler);
-    scrubber.add(
-        () ->
-            store.find(hash -> true).stream()
-                .<LongSupplier>map(hash -> () -> store.verify(hash))
-                .toList());
+    scrubber.add(() ->
+        store.find(hash -> true).stream()
+            .<LongSupplier>map(hash -> () -> store.verify(hash))
+            .toList());
     scrubber.worker.startAfter(MIN_PAUSE_NANOS);
     return scrubber;
   }

@@ -144,14 +144,14 @@ public final class Callbacks implements AutoCloseable {
   }
 
   /* A group that was started again may fail again. */
+  @SuppressWarnings("ReferenceEquality")
   private void tellGroups(Map<String, Throwable> failed) {
     reportedGroups.values().retainAll(failed.values());
-    failed.forEach(
-        (name, reason) -> {
-          if (reportedGroups.put(name, reason) != reason) {
-            tell(() -> listener.groupFailed(name, reason));
-          }
-        });
+    failed.forEach((name, reason) -> {
+      if (reportedGroups.put(name, reason) != reason) {
+        tell(() -> listener.groupFailed(name, reason));
+      }
+    });
   }
 
   private static void tell(ApplicationCode.Call call) {

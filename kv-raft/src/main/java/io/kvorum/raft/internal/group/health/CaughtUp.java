@@ -172,7 +172,7 @@ public final class CaughtUp {
     if (server.isReadyLeader()) {
       confirm();
     } else if (goal.get() == UNKNOWN && asking.compareAndSet(false, true)) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           readTimestamps
               .catchUp(scheduler.deadline(MAX_DELAY))
               .thenRunAsync(this::confirm, scheduler::offEventLoop)

@@ -48,7 +48,7 @@ final class FolderSize {
   private long read() {
     long[] sum = new long[1];
     try {
-      Path unused =
+      Path _ =
           Files.walkFileTree(
               folder,
               new SimpleFileVisitor<>() {

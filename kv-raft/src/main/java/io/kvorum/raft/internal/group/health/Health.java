@@ -60,16 +60,14 @@ public final class Health {
   public HealthAnswer live() {
     return lifecycle
         .failure()
-        .map(
-            why ->
-                HealthAnswer.no(
-                    "the replica has stopped for good: "
-                        + (why instanceof Error ? why : why.getMessage())))
-        .orElseGet(
-            () ->
-                lifecycle.isClosing()
-                    ? HealthAnswer.no("the replica is closed")
-                    : HealthAnswer.yes("the replica runs"));
+        .map(why ->
+            HealthAnswer.no(
+                "the replica has stopped for good: "
+                    + (why instanceof Error ? why : why.getMessage())))
+        .orElseGet(() ->
+            lifecycle.isClosing()
+                ? HealthAnswer.no("the replica is closed")
+                : HealthAnswer.yes("the replica runs"));
   }
 
   /** Whether calls should be sent to this replica now. */

@@ -160,12 +160,11 @@ public final class ProgressCheck {
       scheduler.watch(
           group
               .hasSoundMajority()
-              .thenAccept(
-                  isSound -> {
-                    if (isSound) {
-                      scheduler.later(0, () -> count(current)); // not on the network's thread
-                    }
-                  }));
+              .thenAccept(isSound -> {
+                if (isSound) {
+                  scheduler.later(0, () -> count(current)); // not on the network's thread
+                }
+              }));
     }
   }
 
@@ -188,7 +187,7 @@ public final class ProgressCheck {
     } else if (ticks % PROBE_TICKS == 0 && current.work != Work.LOG) {
       group.probe(current.work);
       if (current.isCertain()) {
-        var unused =
+        var _ =
             scheduler
                 .orTimeout(group.overtake(), tickNanos, TimeUnit.NANOSECONDS)
                 .thenRun(current.overtakings::incrementAndGet);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,7 +27,7 @@ public final class RecentFsyncs {
 
   private final String replica;
   private final Ticker ticker;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex. The newest fsyncs, in a ring.
   private final long[] ends = new long[KEPT];
@@ -44,28 +43,27 @@ public final class RecentFsyncs {
 
   /** An fsync has ended. */
   public void add(long nanos) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       long now = ticker.nanos();
       int slot = (int) (count++ % KEPT);
       ends[slot] = now;
       durations[slot] = nanos;
       if (nanos >= SLOW_NANOS && now - warningDue >= 0) {
         slowMedian()
-            .ifPresent(
-                median -> {
-                  warningDue = now + WARNING_NANOS;
-                  LOG.warn(
-                      "{}: the disk is slow: an fsync of the log takes {} ms",
-                      replica,
-                      median.toMillis());
-                });
+            .ifPresent(median -> {
+              warningDue = now + WARNING_NANOS;
+              LOG.warn(
+                  "{}: the disk is slow: an fsync of the log takes {} ms",
+                  replica,
+                  median.toMillis());
+            });
       }
     }
   }
 
   /** The median of the last fsyncs within a minute; empty unless it is 100 ms or more. */
   public Optional<Duration> slowMedian() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       long now = ticker.nanos();
       long[] recent =
           IntStream.range(0, (int) Math.min(count, KEPT))

@@ -87,14 +87,14 @@ public final class TimeObservers {
       end(spans, e);
       throw e;
     }
-    CompletableFuture<?> unused = begun.whenComplete((result, error) -> ended(call, begin, error));
+    CompletableFuture<?> _ = begun.whenComplete((result, error) -> ended(call, begin, error));
     return spans.isEmpty() ? begun : afterSpans(begun, spans, callbacks);
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> afterSpans(
       CompletableFuture<T> call, List<Span> spans, Executor callbacks) {
     CompletableFuture<T> traced = new CompletableFuture<>();
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         call.handleAsync(
             (result, error) -> {
               end(spans, error);
@@ -123,12 +123,11 @@ public final class TimeObservers {
       return List.of();
     }
     List<Span> spans = new ArrayList<>();
-    tell(
-        observer -> {
-          if (observer instanceof TransactionObserver tracer) {
-            spans.add(0, new Span(tracer, tracer.transactionStarted(isBlocking)));
-          }
-        });
+    tell(observer -> {
+      if (observer instanceof TransactionObserver tracer) {
+        spans.add(0, new Span(tracer, tracer.transactionStarted(isBlocking)));
+      }
+    });
     return spans;
   }
 

@@ -65,7 +65,7 @@ public final class StoredLog {
       for (Segment segment : Segment.in(directory)) {
         for (LogEntryProto entry : entries(segment)) {
           if (entry.getIndex() > replay.position().index()) {
-            boolean unused = replay.add(LogReplay.Entry.of(entry));
+            var _ = replay.add(LogReplay.Entry.of(entry));
           }
         }
       }

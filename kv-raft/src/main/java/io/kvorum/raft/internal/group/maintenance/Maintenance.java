@@ -220,7 +220,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private boolean propose(boolean leads) {
     long newest = due.store().lastCommitTs();
     long highest = highestWatermark(); // of followers, too
-    long unused = log.witnessedMillis(); // likewise
+    var _ = log.witnessedMillis(); // likewise
     if (!leads) {
       return false;
     }
@@ -256,13 +256,12 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private CompletableFuture<?> propose(Request request) {
     return scheduler
         .orTimeout(log.propose(request), PROPOSAL_SECONDS, TimeUnit.SECONDS)
-        .handle(
-            (reply, error) -> {
-              if (error != null) {
-                LOG.debug("maintenance request {} failed", request, error);
-              }
-              return reply;
-            });
+        .handle((reply, error) -> {
+          if (error != null) {
+            LOG.debug("maintenance request {} failed", request, error);
+          }
+          return reply;
+        });
   }
 
   private void rest(long nanos) {

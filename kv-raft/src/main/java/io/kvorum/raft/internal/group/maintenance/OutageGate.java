@@ -192,16 +192,15 @@ public final class OutageGate {
     if (renewals.compareAndSet(seen, seen + 1)) {
       ProposalGate command =
           new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
-      CompletableFuture<Reply> unused =
+      CompletableFuture<Reply> _ =
           scheduler
               .orTimeout(log.apply(command), PROPOSAL_SECONDS, TimeUnit.SECONDS)
-              .whenComplete(
-                  (reply, error) -> {
-                    if (error == null) { // however long it took, that time was witnessed
-                      openTerm = ownTerm;
-                    }
-                    renewals.incrementAndGet();
-                  });
+              .whenComplete((reply, error) -> {
+                if (error == null) { // however long it took, that time was witnessed
+                  openTerm = ownTerm;
+                }
+                renewals.incrementAndGet();
+              });
     }
   }
 }

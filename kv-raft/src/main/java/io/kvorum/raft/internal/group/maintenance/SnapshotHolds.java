@@ -100,11 +100,10 @@ public final class SnapshotHolds {
     return holds.values().stream()
         .min(
             Comparator.comparingLong(Hold::timestamp)
-                .thenComparing(hold -> hold.openedNanos() - now))
-        .map(
-            hold ->
-                new NodeStatistics.Snapshot(
-                    hold.timestamp(), hold.holder(), Duration.ofNanos(now - hold.openedNanos())));
+                .thenComparingLong(hold -> hold.openedNanos() - now))
+        .map(hold ->
+            new NodeStatistics.Snapshot(
+                hold.timestamp(), hold.holder(), Duration.ofNanos(now - hold.openedNanos())));
   }
 
   /** How long a replica that has started with data waits for the renewals. */

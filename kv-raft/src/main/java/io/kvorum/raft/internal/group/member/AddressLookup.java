@@ -77,12 +77,11 @@ public final class AddressLookup implements AutoCloseable {
   /* The last address found stays in use while the user's code has nothing better. */
   private void lookUp(String member, Function<String, Optional<String>> known) {
     Throwable failure =
-        ApplicationCode.failureOf(
-            () -> {
-              Optional<String> address = known.apply(member);
-              address.ifPresent(HostNames::check);
-              address.ifPresent(where -> found.accept(member, where));
-            });
+        ApplicationCode.failureOf(() -> {
+          Optional<String> address = known.apply(member);
+          address.ifPresent(HostNames::check);
+          address.ifPresent(where -> found.accept(member, where));
+        });
     Thread.interrupted(); // a lookup that restores an interrupt must not end this thread
     String complaint = failure == null ? "" : ApplicationCode.describe(failure);
     String before = warnings.put(member, complaint);

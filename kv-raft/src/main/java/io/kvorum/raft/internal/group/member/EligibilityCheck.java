@@ -271,14 +271,12 @@ public final class EligibilityCheck implements AutoCloseable {
     CompletableFuture<?>[] asked =
         others.names().stream()
             .filter(peer -> !(eligibility.hears() && eligibility.hasAnswered(peer)))
-            .map(
-                peer ->
-                    greet(peer, peer, greeting)
-                        .handle(
-                            (standing, error) ->
-                                error == null
-                                    ? answers.put(peer, standing)
-                                    : silent.put(peer, CompletionCause.of(error))))
+            .map(peer ->
+                greet(peer, peer, greeting)
+                    .handle((standing, error) ->
+                        error == null
+                            ? answers.put(peer, standing)
+                            : silent.put(peer, CompletionCause.of(error))))
             .toArray(CompletableFuture<?>[]::new);
     Blocking.join(CompletableFuture.allOf(asked));
     clock.compare(); // a replica that leads must know the time, and it may lead from now on
@@ -301,24 +299,22 @@ public final class EligibilityCheck implements AutoCloseable {
     // The two share a group, even if this replica's log has none of its other members.
     PeerRequest.HandshakeRequest greeting = greeting(new TreeSet<>(Set.of(peer)));
     Optional<String> address = addresses.findFirst();
-    var unused =
+    var _ =
         greet(peer, peer, greeting)
-            .exceptionallyCompose(
-                error ->
-                    address
-                        .map(where -> greet(peer, where, greeting))
-                        .orElseGet(() -> CompletableFuture.failedFuture(error)))
-            .whenComplete(
-                (standing, error) -> {
-                  beingGreeted.remove(peer);
-                  if (error != null) {
-                    LOG.debug(
-                        "{}: {} did not answer the handshake: {}",
-                        self,
-                        peer,
-                        CompletionCause.reason(error));
-                  }
-                });
+            .exceptionallyCompose(error ->
+                address
+                    .map(where -> greet(peer, where, greeting))
+                    .orElseGet(() -> CompletableFuture.failedFuture(error)))
+            .whenComplete((standing, error) -> {
+              beingGreeted.remove(peer);
+              if (error != null) {
+                LOG.debug(
+                    "{}: {} did not answer the handshake: {}",
+                    self,
+                    peer,
+                    CompletionCause.reason(error));
+              }
+            });
   }
 
   /**
@@ -328,23 +324,22 @@ public final class EligibilityCheck implements AutoCloseable {
   public void greetAt(String where, String peer, Peers link) {
     PeerRequest.HandshakeRequest greeting = greeting(members());
     long now = scheduler.nanos();
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         link.call(where, greeting)
             .thenApply(response -> response.orThrow(PeerAnswer.Refused::exception))
             .thenApply(known -> standing(peer, known, now))
-            .thenAccept(
-                standing -> {
-                  if (standing.outdatesAsker() && others.names().isEmpty()) {
-                    failed.accept(olderCopyAlone(peer)); // it knows no member to catch up from
-                  } else {
-                    HandshakeState unusedToo = note(peer, greeting, standing);
-                  }
-                });
+            .thenAccept(standing -> {
+              if (standing.outdatesAsker() && others.names().isEmpty()) {
+                failed.accept(olderCopyAlone(peer)); // it knows no member to catch up from
+              } else {
+                HandshakeState unusedToo = note(peer, greeting, standing);
+              }
+            });
   }
 
   /** Greets a node that has no replica yet, and so no answer. Does not wait. */
   public void announceAt(String where, Peers link) {
-    CompletableFuture<?> unused = link.ask(where, greeting(members()));
+    var _ = link.ask(where, greeting(members()));
   }
 
   private StoreFailedException olderCopyAlone(String peer) {
@@ -377,13 +372,12 @@ public final class EligibilityCheck implements AutoCloseable {
     return others
         .call(where, greeting(new TreeSet<>(Set.of(peer))))
         .thenApply(Response::orFail)
-        .thenApply(
-            response ->
-                hasForgotten
-                    || response
-                        .answer()
-                        .filter(PeerAnswer.HandshakeResponse::outdatesAsker)
-                        .isPresent());
+        .thenApply(response ->
+            hasForgotten
+                || response
+                    .answer()
+                    .filter(PeerAnswer.HandshakeResponse::outdatesAsker)
+                    .isPresent());
   }
 
   /**
@@ -400,13 +394,12 @@ public final class EligibilityCheck implements AutoCloseable {
             .call(where, greeting)
             .thenApply(response -> response.orThrow(refused -> new KvException(refused.why())))
             .thenApply(known -> standing(peer, known, now))
-            .thenCompose(
-                standing ->
-                    first == null
-                        ? CompletableFuture.completedFuture(standing)
-                        : first
-                            .isOutdatedFor(peer, where)
-                            .thenApply(outdated -> outdated ? standing.outdatingAsker() : standing))
+            .thenCompose(standing ->
+                first == null
+                    ? CompletableFuture.completedFuture(standing)
+                    : first
+                        .isOutdatedFor(peer, where)
+                        .thenApply(outdated -> outdated ? standing.outdatingAsker() : standing))
             .thenApply(standing -> note(peer, greeting, standing))
             .copy(), // a late answer is noted too
         others.answerMillis(),
@@ -498,7 +491,7 @@ public final class EligibilityCheck implements AutoCloseable {
         yield true;
       }
       case ASK_FOR_MEMBERS -> {
-        boolean unused = others.areAgreedBy(others.names());
+        var _ = others.areAgreedBy(others.names());
         yield false;
       }
       case FIND_FLOOR -> others.areAgreedBy(remembering()) && findFloor(answers);
@@ -574,10 +567,9 @@ public final class EligibilityCheck implements AutoCloseable {
             others.call(leader, greeting(members())).thenApply(Response::orFail),
             UnavailableException::new);
     PeerAnswer.HandshakeResponse known =
-        response.orThrow(
-            refused ->
-                new UnavailableException(
-                    "could not get the current term from " + leader + ": " + refused.why(), null));
+        response.orThrow(refused ->
+            new UnavailableException(
+                "could not get the current term from " + leader + ": " + refused.why(), null));
     joinBehind(worker, known.term(), index);
   }
 

@@ -87,8 +87,7 @@ public final class Handshake {
       moved.accept(greeting.asker(), elsewhere);
     }
     if (eligibility.hears() && !outdated) { // a newcomer is greeted before its vote matters
-      boolean unused =
-          eligibility.isAnsweredBy(greeting.asker(), () -> Stream.of(greeting.address()));
+      boolean _ = eligibility.isAnsweredBy(greeting.asker(), () -> Stream.of(greeting.address()));
     }
     boolean together = !greeting.isAdmitted() && memory.beganWith().contains(start);
     return new PeerAnswer.HandshakeResponse(

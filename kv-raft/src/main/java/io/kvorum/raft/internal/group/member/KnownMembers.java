@@ -97,7 +97,7 @@ public final class KnownMembers {
     }
     askedNanos = ticker.nanos();
     Set<String> asked = Set.copyOf(own().keySet());
-    var unused =
+    var _ =
         lookup
             .findAll(group, asked)
             .thenAccept(answers -> believe(answers, asked))

@@ -77,11 +77,10 @@ final class OtherMembers implements Peers {
     Blocking.join(
         CompletableFuture.allOf(
             some.stream()
-                .map(
-                    member ->
-                        lookup
-                            .ask(member)
-                            .thenAccept(response -> reported.put(member, membersIn(response))))
+                .map(member ->
+                    lookup
+                        .ask(member)
+                        .thenAccept(response -> reported.put(member, membersIn(response))))
                 .toArray(CompletableFuture<?>[]::new)));
     long agree = reported.values().stream().filter(each -> each.keySet().equals(names())).count();
     if (agree >= Answers.enough(known.size() + 1)) {

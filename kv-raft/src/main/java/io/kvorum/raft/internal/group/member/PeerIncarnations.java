@@ -68,7 +68,7 @@ public final class PeerIncarnations {
 
   /** Removes the records of a data directory that is not open. */
   public static void forget(Path directory) throws IOException {
-    boolean unused = Files.deleteIfExists(directory.resolve(FILE));
+    var _ = Files.deleteIfExists(directory.resolve(FILE));
     DurableFiles.sync(directory);
   }
 

@@ -113,7 +113,7 @@ public final class VotingEligibility {
 
   /** Greets a member, unless it has answered since this start. Does not block. */
   public void introduceTo(String member) {
-    boolean unused = isAnsweredBy(member, Stream::empty);
+    boolean _ = isAnsweredBy(member, Stream::empty);
   }
 
   /** As {@link #isAnsweredBy}, without a greeting. */

@@ -196,7 +196,7 @@ public final class GroupLevel implements KnownLevel {
       old.values().removeIf(offer -> offer.known() >= level);
       if (old.isEmpty()) {
         CompletableFuture<?> sent = raise.apply(level).handle((reply, error) -> level);
-        Object unused = Waiting.until(deadline, sent, (why, cause) -> unconfirmed(level));
+        Object _ = Waiting.until(deadline, sent, (why, cause) -> unconfirmed(level));
       } else if (deadline.hasPassed() || old.values().stream().anyMatch(each -> each.known() > 0)) {
         throw refusal(old);
       }
@@ -262,15 +262,14 @@ public final class GroupLevel implements KnownLevel {
       return;
     }
     long news = scheduler.leaderSignal().count();
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         askAll()
             .thenCompose(this::raiseAsAllowed)
             .handle((nothing, e) -> isDue()) // any failure is retried
-            .thenApply(
-                isDue ->
-                    scheduler
-                        .leaderSignal()
-                        .await(news, isDue ? SOON_NANOS : PERIOD_NANOS, this::poll));
+            .thenApply(isDue ->
+                scheduler
+                    .leaderSignal()
+                    .await(news, isDue ? SOON_NANOS : PERIOD_NANOS, this::poll));
   }
 
   /* The level to which the answers of the last round let the group rise. */
@@ -301,30 +300,28 @@ public final class GroupLevel implements KnownLevel {
     Map<String, CompletableFuture<Offer>> asked = new TreeMap<>();
     others.get().forEach(peer -> asked.put(peer, offerOf(peer)));
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            nothing -> {
-              SortedMap<String, Offer> reported = new TreeMap<>();
-              asked.forEach((peer, offer) -> reported.put(peer, Blocking.join(offer)));
-              return reported;
-            });
+        .thenApply(nothing -> {
+          SortedMap<String, Offer> reported = new TreeMap<>();
+          asked.forEach((peer, offer) -> reported.put(peer, Blocking.join(offer)));
+          return reported;
+        });
   }
 
   private CompletableFuture<Offer> offerOf(String peer) {
     return peers
         .call(peer, new PeerRequest.Clock(), scheduler, ANSWER_MILLIS)
-        .thenCompose(
-            response -> {
-              PeerAnswer.Clock reported = response.answer().orElse(null);
-              if (reported == null) {
-                return CompletableFuture.completedFuture(
-                    response.refusal().equals(Optional.of(PeerAnswer.Refused.OTHER_PROTOCOL))
-                        ? new Offer(FeatureLevel.FIRST, FeatureLevel.FIRST)
-                        : Offer.SILENT);
-              }
-              return reported.level() >= FeatureLevel.NEWEST
-                  ? CompletableFuture.completedFuture(new Offer(reported.level(), reported.level()))
-                  : withRelease(peer, reported.level());
-            })
+        .thenCompose(response -> {
+          PeerAnswer.Clock reported = response.answer().orElse(null);
+          if (reported == null) {
+            return CompletableFuture.completedFuture(
+                response.refusal().equals(Optional.of(PeerAnswer.Refused.OTHER_PROTOCOL))
+                    ? new Offer(FeatureLevel.FIRST, FeatureLevel.FIRST)
+                    : Offer.SILENT);
+          }
+          return reported.level() >= FeatureLevel.NEWEST
+              ? CompletableFuture.completedFuture(new Offer(reported.level(), reported.level()))
+              : withRelease(peer, reported.level());
+        })
         .exceptionally(e -> Offer.SILENT);
   }
 
@@ -332,13 +329,12 @@ public final class GroupLevel implements KnownLevel {
   private CompletableFuture<Offer> withRelease(String peer, int allowed) {
     return new MemberLookup(peers, scheduler, ANSWER_MILLIS)
         .ask(peer)
-        .thenApply(
-            response ->
-                response
-                    .answer()
-                    .map(PeerAnswer.Members::level)
-                    .map(known -> new Offer(known < floor ? known : allowed, known))
-                    .orElse(Offer.SILENT));
+        .thenApply(response ->
+            response
+                .answer()
+                .map(PeerAnswer.Members::level)
+                .map(known -> new Offer(known < floor ? known : allowed, known))
+                .orElse(Offer.SILENT));
   }
 
   /** Refuses a level that this release does not know. */

@@ -83,6 +83,7 @@ public final class GroupMembers {
    * step: a leader of Ratis 3.3.0 that is elected meanwhile finds the member twice, and cannot
    * start.
    */
+  @SuppressWarnings("ReferenceEquality")
   public CompletableFuture<Void> change(
       SortedMap<String, String> from,
       SortedMap<String, String> to,
@@ -113,11 +114,10 @@ public final class GroupMembers {
       return end;
     }
     newcomers = added;
-    return end.whenComplete(
-        (nothing, error) -> {
-          if (newcomers == added) {
-            newcomers = new TreeMap<>();
-          }
-        });
+    return end.whenComplete((nothing, error) -> {
+      if (newcomers == added) {
+        newcomers = new TreeMap<>();
+      }
+    });
   }
 }

@@ -46,11 +46,10 @@ public record MembersChange(
     run(
         millis ->
             attempt(new PeerRequest.AddMember(id, address, millis, false, caller))
-                .thenCompose(
-                    why ->
-                        why.isEmpty()
-                            ? whyBehind(new Newcomer(id, address))
-                            : CompletableFuture.completedFuture(why)),
+                .thenCompose(why ->
+                    why.isEmpty()
+                        ? whyBehind(new Newcomer(id, address))
+                        : CompletableFuture.completedFuture(why)),
         timeout);
   }
 
@@ -59,24 +58,22 @@ public record MembersChange(
     return Response.to(
             new PeerRequest.AskNodeStatus(),
             CompletableFuture.completedFuture(member).thenCompose(nodeStatus))
-        .thenApply(
-            response ->
-                response
-                    .answer()
-                    .flatMap(reply -> reply.behind().or(reply::groupsBehind))
-                    .map(why -> member.id() + " was added, but " + why));
+        .thenApply(response ->
+            response
+                .answer()
+                .flatMap(reply -> reply.behind().or(reply::groupsBehind))
+                .map(why -> member.id() + " was added, but " + why));
   }
 
   /* Ends with the reason why the leader has not made the change yet, or with nothing. */
   private CompletableFuture<Optional<String>> attempt(PeerRequest.Expects<PeerAnswer.Done> change) {
     return Response.to(change, leader.apply(change))
-        .thenApply(
-            response -> {
-              if (response.orFail().isInvalid()) {
-                throw new InvalidArgumentException(response.why());
-              }
-              return response.isAnswered() ? Optional.empty() : Optional.of(response.why());
-            });
+        .thenApply(response -> {
+          if (response.orFail().isInvalid()) {
+            throw new InvalidArgumentException(response.why());
+          }
+          return response.isAnswered() ? Optional.empty() : Optional.of(response.why());
+        });
   }
 
   /** Removes a member; returns when it does not vote any more. */

@@ -37,15 +37,13 @@ public final class NodeStatuses {
             members.values().stream()
                 .filter(
                     member -> member.role() == GroupMember.Role.VOTER && member.trouble().isEmpty())
-                .map(
-                    member ->
-                        problem(
-                                ticker,
-                                CompletableFuture.completedFuture(member).thenCompose(ask),
-                                status ->
-                                    Stream.of(
-                                        status.unfit(), status.behind(), status.groupsBehind()))
-                            .thenAccept(why -> reported.put(member.id(), with(member, why))))
+                .map(member ->
+                    problem(
+                            ticker,
+                            CompletableFuture.completedFuture(member).thenCompose(ask),
+                            status ->
+                                Stream.of(status.unfit(), status.behind(), status.groupsBehind()))
+                        .thenAccept(why -> reported.put(member.id(), with(member, why))))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(nothing -> new TreeMap<>(reported));
   }
@@ -61,14 +59,13 @@ public final class NodeStatuses {
     return Response.to(
             new PeerRequest.AskNodeStatus(),
             ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
-        .thenApply(
-            response ->
-                response.isAnswered()
-                    ? response.answer().stream()
-                        .flatMap(reasons)
-                        .flatMap(Optional::stream)
-                        .reduce((some, more) -> some + "; " + more)
-                    : Optional.of(response.why()));
+        .thenApply(response ->
+            response.isAnswered()
+                ? response.answer().stream()
+                    .flatMap(reasons)
+                    .flatMap(Optional::stream)
+                    .reduce((some, more) -> some + "; " + more)
+                : Optional.of(response.why()));
   }
 
   private static GroupMember with(GroupMember member, Optional<String> problem) {

@@ -54,7 +54,7 @@ public record BoundedWaits(
     if (alarm == null) {
       future.completeExceptionally(closed.get());
     } else {
-      CompletableFuture<T> unused = future.whenComplete((v, error) -> alarm.cancel(false));
+      CompletableFuture<T> _ = future.whenComplete((v, error) -> alarm.cancel(false));
     }
     return future;
   }

@@ -60,8 +60,7 @@ final class Probes extends OpenCalls.Call {
     first.forEach(this::ask);
     if (!round.verdict().isDone()) {
       patient.add(this, TIMEOUT_NANOS);
-      CompletableFuture<?> unused =
-          round.verdict().whenComplete((ended, e) -> patient.remove(this));
+      CompletableFuture<?> _ = round.verdict().whenComplete((ended, e) -> patient.remove(this));
     }
   }
 
@@ -81,7 +80,7 @@ final class Probes extends OpenCalls.Call {
   }
 
   private void ask(String peer) {
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         peers
             .call(peer, new PeerRequest.TermProbe(round.self()))
             .thenAccept(response -> count(peer, response));

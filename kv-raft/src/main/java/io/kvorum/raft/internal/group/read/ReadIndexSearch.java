@@ -84,7 +84,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
       fail(new NotConfirmedException("this replica is not the leader"));
       return;
     }
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         answer.handle( // one stage for both ends: each of them may lead to an attempt
             (index, error) -> {
               answered(index, error);
@@ -106,7 +106,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private void tryLater(String why) {
     lastError = why;
     long pause = Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos());
-    boolean unused = scheduler.leaderSignal().await(newsSeen, pause, this::attempt);
+    boolean _ = scheduler.leaderSignal().await(newsSeen, pause, this::attempt);
   }
 
   @Override

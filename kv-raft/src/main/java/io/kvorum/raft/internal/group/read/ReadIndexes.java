@@ -126,7 +126,7 @@ public final class ReadIndexes {
 
   /** Begins a round that prolongs the leader lease. */
   void renewLease() {
-    CompletableFuture<Long> unused = rounds.confirm();
+    var _ = rounds.confirm();
   }
 
   /** The term that this replica adds to a question to a leader. */
@@ -165,13 +165,12 @@ public final class ReadIndexes {
     long index = server.commitIndex();
     return rounds
         .confirm()
-        .thenApply(
-            confirmed -> {
-              if (confirmed != term || server.term() != term || !server.isElected()) {
-                throw new NotConfirmedException("the leader changed during the read");
-              }
-              return new ReadIndex(term, index);
-            });
+        .thenApply(confirmed -> {
+          if (confirmed != term || server.term() != term || !server.isElected()) {
+            throw new NotConfirmedException("the leader changed during the read");
+          }
+          return new ReadIndex(term, index);
+        });
   }
 
   /* The commit index, taken before its lease was found to hold; null if this is no ready leader. */
@@ -209,11 +208,10 @@ public final class ReadIndexes {
     }
     return Response.to(question, scheduler.orTimeout(answer, millis, TimeUnit.MILLISECONDS))
         .whenComplete((response, never) -> questions.remove(asked))
-        .thenApply(
-            response ->
-                response
-                    .answer()
-                    .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why())))
+        .thenApply(response ->
+            response
+                .answer()
+                .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why())))
         .thenApply(found -> new ReadIndex(found.term(), found.index()));
   }
 

@@ -123,7 +123,7 @@ public final class ReadLease {
     } else if (isWanted.getAndSet(false)) {
       wantedNanos = now;
     } else if (now - wantedNanos > IDLE_NANOS) {
-      CompletableFuture<?> unused = giveBack();
+      var _ = giveBack();
       isRenewing.set(false);
       if (!isWanted.get() || isRenewing.getAndSet(true)) {
         return;
@@ -154,18 +154,13 @@ public final class ReadLease {
       }
       asked = ++number;
     }
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         send(leader, Step.TAKE, asked)
-            .thenAccept(
-                response ->
-                    response
-                        .answer()
-                        .ifPresent(
-                            answer ->
-                                take(
-                                    answer,
-                                    asked,
-                                    new Held(answer.term(), answer.floor(), until))));
+            .thenAccept(response ->
+                response
+                    .answer()
+                    .ifPresent(answer ->
+                        take(answer, asked, new Held(answer.term(), answer.floor(), until))));
   }
 
   private void take(PeerAnswer.ReadLease answer, long asked, Held lease) {
@@ -173,7 +168,7 @@ public final class ReadLease {
       lapses = new Lapses(answer.lapses(), scheduler.nanos());
     }
     if (answer.verdict() == PeerAnswer.ReadLease.Verdict.RECALLED) {
-      CompletableFuture<?> unused = giveBack();
+      var _ = giveBack();
     } else if (answer.verdict() == PeerAnswer.ReadLease.Verdict.GRANTED) {
       synchronized (this) {
         Held before = held;

@@ -255,7 +255,7 @@ public final class ReadLeaseGrants implements CommitLimit {
       }
     }
     for (String holder : holders) {
-      CompletableFuture<?> unused =
+      var _ =
           peers.call(
               holder, new PeerRequest.ReadLease(Step.RECALL, holder, "", 0, OptionalLong.empty()));
     }
@@ -273,7 +273,7 @@ public final class ReadLeaseGrants implements CommitLimit {
   // ---- steps, and what follows from them -------------------------------------------------------
 
   private void step(Office office, LongConsumer change) {
-    boolean unused =
+    boolean _ =
         decide(
             office,
             now -> {
@@ -317,7 +317,7 @@ public final class ReadLeaseGrants implements CommitLimit {
       }
     }
     waiting.forEach(each -> each.complete(true));
-    CompletableFuture<Boolean> unused = name(office);
+    var _ = name(office);
   }
 
   /* H4. Has the log name the holders, one entry at a time. Completes when the entry under way has ended. */
@@ -336,13 +336,12 @@ public final class ReadLeaseGrants implements CommitLimit {
       office.namesMore = true;
       office.named = office.named.stream().filter(wanted::contains).collect(Collectors.toSet());
     }
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         log.apply(new Request.ReadLeaseHolders(office.term, List.copyOf(wanted)))
-            .handle(
-                (reply, error) -> {
-                  endNaming(office, wanted, reply);
-                  return ended.complete(true);
-                });
+            .handle((reply, error) -> {
+              endNaming(office, wanted, reply);
+              return ended.complete(true);
+            });
     return ended;
   }
 

@@ -80,15 +80,14 @@ public final class ReadTimestamps implements TimestampSource {
 
   @Override
   public CompletableFuture<Long> find(ReadKeys keys, ReadOptions options, Deadline deadline) {
-    if (options instanceof ReadOptions.AtLeast atLeast) {
-      return waits.forCommit(atLeast.commitTs(), deadline);
-    } else if (options instanceof ReadOptions.At at) {
-      return reachTimestamp(at.timestamp(), deadline)
-          .thenCompose(reached -> forks.check(at.timestamp(), readers));
-    } else if (options instanceof ReadOptions.Stale stale) {
-      return notOlderThan(stale.maxAge(), deadline);
-    }
-    return ofAllKeys(kindFor(keys, ReadKind.of(options)), deadline);
+    return switch (options) {
+      case ReadOptions.AtLeast atLeast -> waits.forCommit(atLeast.commitTs(), deadline);
+      case ReadOptions.At at ->
+          reachTimestamp(at.timestamp(), deadline)
+              .thenCompose(reached -> forks.check(at.timestamp(), readers));
+      case ReadOptions.Stale stale -> notOlderThan(stale.maxAge(), deadline);
+      default -> ofAllKeys(kindFor(keys, ReadKind.of(options)), deadline);
+    };
   }
 
   @Override
@@ -112,26 +111,24 @@ public final class ReadTimestamps implements TimestampSource {
     }
     // An Instant. No commit of a quiet group may ever reach it.
     return catchUp(deadline)
-        .thenCompose(
-            caughtUp ->
-                ts <= applied.lastCommitTs()
-                    ? CompletableFuture.completedFuture(null)
-                    : passTimeTo(ts, deadline))
+        .thenCompose(caughtUp ->
+            ts <= applied.lastCommitTs()
+                ? CompletableFuture.completedFuture(null)
+                : passTimeTo(ts, deadline))
         .thenCompose(passed -> waits.forCommit(ts, deadline));
   }
 
   private CompletableFuture<?> passTimeTo(long ts, Deadline deadline) {
     return passTime
         .apply(ts, deadline)
-        .handle(
-            (passed, error) -> {
-              if (error != null && CompletionCause.of(error) instanceof InvalidArgumentException) {
-                throw new InvalidArgumentException(
-                    Instant.ofEpochMilli(LogTime.millisOf(ts))
-                        + " is in the future, by the clock of the leader");
-              }
-              return error == null; // the wait for the timestamp tells of any other failure
-            });
+        .handle((passed, error) -> {
+          if (error != null && CompletionCause.of(error) instanceof InvalidArgumentException) {
+            throw new InvalidArgumentException(
+                Instant.ofEpochMilli(LogTime.millisOf(ts))
+                    + " is in the future, by the clock of the leader");
+          }
+          return error == null; // the wait for the timestamp tells of any other failure
+        });
   }
 
   /* A read of a lock decides who holds it, so it relies on no clock unless its caller says so. */
@@ -160,11 +157,10 @@ public final class ReadTimestamps implements TimestampSource {
 
   private CompletableFuture<Long> reach(ReadIndex found, HostTime began, Deadline deadline) {
     return applied(found.index(), deadline)
-        .thenApply(
-            position -> {
-              freshness.caughtUp(began);
-              return applied.lastCommitTs();
-            });
+        .thenApply(position -> {
+          freshness.caughtUp(began);
+          return applied.lastCommitTs();
+        });
   }
 
   private CompletableFuture<Long> notOlderThan(Duration maxAge, Deadline deadline) {
@@ -206,11 +202,10 @@ public final class ReadTimestamps implements TimestampSource {
       if (found.isDone() || round == MAX_ROUNDS) {
         return found;
       }
-      return found.thenCompose(
-          timestamp ->
-              scheduler.hostTime().maxNanosSince(began) <= maxRoundNanos
-                  ? found
-                  : new NewestRead(keys, kind, deadline).find(round + 1));
+      return found.thenCompose(timestamp ->
+          scheduler.hostTime().maxNanosSince(began) <= maxRoundNanos
+              ? found
+              : new NewestRead(keys, kind, deadline).find(round + 1));
     }
 
     /* An index that is found without a message; null if there is none. */
@@ -252,15 +247,14 @@ public final class ReadTimestamps implements TimestampSource {
       }
       freshness.pass(upTo, began);
       return applied(needed, deadline)
-          .thenApply(
-              reached ->
-                  new NarrowTimestamp(
-                      applied.lastCommitTs(),
-                      more -> span.settlesAt(more) <= reached.index(),
-                      () ->
-                          isLocal && !isCommitted(upTo.index())
-                              ? ofAllKeys(kind, deadline)
-                              : reach(upTo, began, deadline)));
+          .thenApply(reached ->
+              new NarrowTimestamp(
+                  applied.lastCommitTs(),
+                  more -> span.settlesAt(more) <= reached.index(),
+                  () ->
+                      isLocal && !isCommitted(upTo.index())
+                          ? ofAllKeys(kind, deadline)
+                          : reach(upTo, began, deadline)));
     }
 
     private boolean isCommitted(long index) {

@@ -111,7 +111,7 @@ public final class SharedRounds<T> {
       answer = CompletableFuture.failedFuture(e); // a client goes on
     }
     boolean atOnce = answer.isDone();
-    CompletableFuture<T> unused =
+    CompletableFuture<T> _ =
         answer.whenComplete((value, error) -> end(asked, began, value, error, atOnce));
   }
 

@@ -42,6 +42,7 @@ public final class ThresholdWaiters<V> {
   }
 
   /** Completes on the thread that advances, which must not be held up. */
+  @SuppressWarnings("UndefinedEquals")
   public CompletableFuture<V> await(long least) {
     V now = value;
     if (mark.applyAsLong(now) >= least) {
@@ -58,7 +59,7 @@ public final class ThresholdWaiters<V> {
       waiting.computeIfAbsent(least, i -> new LinkedHashSet<>()).add(future);
     }
     // The returned stage has no other duty than to forget the future, so no caller needs the stage.
-    CompletableFuture<V> unused = future.whenComplete((v, e) -> forget(least, future));
+    CompletableFuture<V> _ = future.whenComplete((v, e) -> forget(least, future));
     return future;
   }
 

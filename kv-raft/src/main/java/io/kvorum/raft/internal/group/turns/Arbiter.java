@@ -103,7 +103,7 @@ public final class Arbiter {
     if (!turn.reached().isDone()) {
       try {
         Runnable leave = waiting.apply(keys.stream().mapToLong(ByteString::size).sum());
-        CompletableFuture<?> unused = turn.reached().whenComplete((hasTurn, error) -> leave.run());
+        CompletableFuture<?> _ = turn.reached().whenComplete((hasTurn, error) -> leave.run());
       } catch (OverloadedException full) {
         turn.leave();
         throw new OverloadedException(
@@ -120,7 +120,7 @@ public final class Arbiter {
   void release(long since) {
     ByteString abort = Commands.of(new Request.Abort(Priority.reservationOf(since)));
     Duration life = Duration.ofMillis(InterpreterLimits.MAX_RESERVATION_MILLIS);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         CompletableFuture.completedFuture(abort)
             .thenCompose(same -> urgently.apply(same, scheduler.deadline(life)));
   }
@@ -146,7 +146,7 @@ public final class Arbiter {
     if (refusal.outcome() instanceof Outcome.Conflict conflict) {
       ByteString key = ByteString.copyFrom(conflict.key());
       if (route.isElected() || !turns.isClaimed(key)) { // the leader counts the time of claims
-        CompletableFuture<?> unused =
+        var _ =
             leader().apply(new PeerRequest.Turn(PeerRequest.Turn.Step.END, Claims.NO_CLAIM, key));
       }
     }

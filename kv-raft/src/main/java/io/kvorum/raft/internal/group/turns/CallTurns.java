@@ -88,15 +88,14 @@ public final class CallTurns<S> {
     if (outcome.isCompletedExceptionally()) {
       return; // it keeps its turn for the next run
     }
-    parts.forEach(
-        (group, part) -> {
-          if (!group.turns().isQuiet()) {
-            group.turns().submitted(keysOf(part), outcome);
-          }
-        });
+    parts.forEach((group, part) -> {
+      if (!group.turns().isQuiet()) {
+        group.turns().submitted(keysOf(part), outcome);
+      }
+    });
     Turns.Turn own = turn;
     if (own != null) {
-      CompletableFuture<Void> unused = sent.thenRun(() -> own.leave(outcome));
+      CompletableFuture<Void> _ = sent.thenRun(() -> own.leave(outcome));
     }
   }
 
@@ -168,13 +167,12 @@ public final class CallTurns<S> {
       next.leave();
     }
     return next.reached()
-        .thenCompose(
-            hasTurn -> {
-              if (!hasTurn) {
-                priority.change(Reserving::atOnce);
-              }
-              return begin(group, keys);
-            });
+        .thenCompose(hasTurn -> {
+          if (!hasTurn) {
+            priority.change(Reserving::atOnce);
+          }
+          return begin(group, keys);
+        });
   }
 
   private static List<ByteString> keysOf(RunKeys run) {

@@ -83,7 +83,7 @@ final class Claims {
     } else if (request.step() == PeerRequest.Turn.Step.TAKE) {
       Claim claim = add(request);
       Runnable disown = asker.own(() -> end(request.number()));
-      CompletableFuture<Void> unused = claim.ended.thenRun(disown);
+      var _ = claim.ended.thenRun(disown);
       grantDue();
       return claim.grant;
     } else if (request.step() == PeerRequest.Turn.Step.END && request.number() == NO_CLAIM) {

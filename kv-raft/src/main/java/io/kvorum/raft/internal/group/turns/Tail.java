@@ -328,7 +328,7 @@ public final class Tail {
       return overtakes(request, doom) ? null : doom;
     }
     request.isDoomed = doom != null;
-    boolean unused = add(request, open.size());
+    var _ = add(request, open.size());
     return null;
   }
 

@@ -155,7 +155,7 @@ public final class Turns {
       used.forEach(claim -> claim.users++);
     }
     if (!used.isEmpty()) {
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           outcome.whenComplete((done, error) -> change(() -> used.forEach(Claim::release)));
     }
   }
@@ -168,27 +168,26 @@ public final class Turns {
    */
   Turn join(List<ByteString> keys, Standing standing, Deadline deadline, @Nullable Turn before) {
     Turn turn = new Turn(keys.get(0), standing, deadline);
-    change(
-        () -> {
-          long now = scheduler.nanos();
-          for (ByteString key : keys) {
-            Line line = lines.computeIfAbsent(key, Line::new);
-            if (standing.shares(line.waiting.size() + 1)) {
-              line.sharedUntil = now + MAX_NANOS;
-            }
-            line.isTaken |= standing.metClaim() && line.claim == null;
-            turn.own.add(line);
-          }
-          turn.number = turns++;
-          turn.rank = before != null && before.isOf(this) ? before.rank : rankOf(turn);
-          turn.own.forEach(line -> line.waiting.add(turn));
-          waiting.add(turn);
-          if (before != null && before.isOf(this)) {
-            before.end();
-          }
-          advance(turn);
-          turn.review();
-        });
+    change(() -> {
+      long now = scheduler.nanos();
+      for (ByteString key : keys) {
+        Line line = lines.computeIfAbsent(key, Line::new);
+        if (standing.shares(line.waiting.size() + 1)) {
+          line.sharedUntil = now + MAX_NANOS;
+        }
+        line.isTaken |= standing.metClaim() && line.claim == null;
+        turn.own.add(line);
+      }
+      turn.number = turns++;
+      turn.rank = before != null && before.isOf(this) ? before.rank : rankOf(turn);
+      turn.own.forEach(line -> line.waiting.add(turn));
+      waiting.add(turn);
+      if (before != null && before.isOf(this)) {
+        before.end();
+      }
+      advance(turn);
+      turn.review();
+    });
     return turn;
   }
 
@@ -209,11 +208,10 @@ public final class Turns {
 
   /** Lets all callers go on, to find that the replica has stopped. */
   void stop() {
-    change(
-        () -> {
-          stopped = true;
-          List.copyOf(waiting).forEach(Turn::review);
-        });
+    change(() -> {
+      stopped = true;
+      List.copyOf(waiting).forEach(Turn::review);
+    });
   }
 
   /* An effect may change the turns again, so effects run in a loop and never nest. */
@@ -332,14 +330,13 @@ public final class Turns {
       alarm = scheduler.after(Claims.TIMEOUT_NANOS, () -> change(this::granted));
       List<ByteString> keys = own.stream().map(line -> line.key).toList();
       long age = first.deadline.timeoutNanos() - first.deadline.remainingNanos();
-      effects.add(
-          () -> {
-            granter = leader.get();
-            CompletableFuture<?> unused =
-                granter
-                    .apply(new PeerRequest.Turn(Step.TAKE, number, keys, process.getAsLong(), age))
-                    .whenComplete((answer, error) -> change(this::granted));
-          });
+      effects.add(() -> {
+        granter = leader.get();
+        CompletableFuture<?> _ =
+            granter
+                .apply(new PeerRequest.Turn(Step.TAKE, number, keys, process.getAsLong(), age))
+                .whenComplete((answer, error) -> change(this::granted));
+      });
     }
 
     void granted() {
@@ -417,14 +414,13 @@ public final class Turns {
     /** As {@link #leave()}. The claim lasts until the outcome, which other processes must see. */
     public void leave(CompletableFuture<?> outcome) {
       List<Claim> used = new ArrayList<>();
-      change(
-          () -> {
-            used.addAll(claims);
-            claims.clear();
-            end();
-          });
+      change(() -> {
+        used.addAll(claims);
+        claims.clear();
+        end();
+      });
       if (!used.isEmpty()) {
-        CompletableFuture<?> unused =
+        CompletableFuture<?> _ =
             outcome.whenComplete((done, error) -> change(() -> used.forEach(Claim::release)));
       }
     }
@@ -478,9 +474,8 @@ public final class Turns {
         return;
       } else if (untilStepOut > 0) {
         byte[] key = lostOn.toByteArray();
-        effects.add(
-            () ->
-                reached.completeExceptionally(new WriteConflictException(ConflictKind.WRITE, key)));
+        effects.add(() ->
+            reached.completeExceptionally(new WriteConflictException(ConflictKind.WRITE, key)));
       }
       end();
     }

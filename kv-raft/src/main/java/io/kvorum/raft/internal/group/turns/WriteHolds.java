@@ -45,7 +45,7 @@ final class WriteHolds {
       long runMillis = Math.max(0, scheduler.epochMillis() - LogTime.millisOf(run.startTs()));
       long millis =
           Math.min(InterpreterLimits.MAX_RESERVATION_MILLIS, 2 * runMillis + TRAVEL_MILLIS);
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           scheduler
               .completeOnTimeout(hold.ended(), true, millis, TimeUnit.MILLISECONDS)
               .thenRun(() -> holds.remove(since));

@@ -30,20 +30,20 @@ public final class IdleWait {
     if (now == null) {
       now = begin.get();
       wait = now;
-      CompletableFuture<Long> unused = now.woken().whenComplete(this::wake);
+      CompletableFuture<Long> _ = now.woken().whenComplete(this::wake);
     } else if (now.woken().isDone()) {
-      CompletableFuture<Long> unused = now.woken().whenComplete(this::wake);
+      CompletableFuture<Long> _ = now.woken().whenComplete(this::wake);
     }
     if (untilProgress != ProgressTimer.NOTHING && !next.isDone()) {
       CompletableFuture<?> progress = now.progress().beyond(position, untilProgress);
-      CompletableFuture<Void> unused = progress.thenRun(() -> next.complete(position));
+      CompletableFuture<Void> _ = progress.thenRun(() -> next.complete(position));
       CompletableFuture<Long> unusedEnd = next.whenComplete((ts, error) -> progress.cancel(false));
     }
     return next;
   }
 
   private void wake(@Nullable Long ts, @Nullable Throwable error) {
-    boolean unused = error == null ? turn.complete(ts) : turn.completeExceptionally(error);
+    var _ = error == null ? turn.complete(ts) : turn.completeExceptionally(error);
   }
 
   /** See {@link WatchedGroups#idleTo}. A wait that was woken is forgotten. */

@@ -73,7 +73,7 @@ public final class IdleWatches {
   }
 
   /** A range that waits for a commit. Guarded by the lock of the walk, once it has joined. */
-  private abstract static class Watch {
+  abstract static class Watch {
 
     final WatchedRange range;
     long quietTo;
@@ -122,7 +122,7 @@ public final class IdleWatches {
         woken = wake;
         begins = join(List.of(this), ts - 1);
       }
-      CompletableFuture<Long> unused = wake.whenComplete((reached, error) -> leave(wake));
+      CompletableFuture<Long> _ = wake.whenComplete((reached, error) -> leave(wake));
       if (begins) {
         awaitAbove(ts - 1);
       }
@@ -136,6 +136,7 @@ public final class IdleWatches {
       return woken;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void leave(CompletableFuture<Long> wake) {
       synchronized (IdleWatches.this) {
         if (woken == wake && idle.remove(this)) {
@@ -338,21 +339,20 @@ public final class IdleWatches {
   }
 
   private void awaitAbove(long ts) {
-    CompletableFuture<Long> unused =
+    CompletableFuture<Long> _ =
         applied
             .awaitTimestamp(ts + 1)
-            .whenComplete(
-                (reached, error) -> {
-                  if (error != null) {
-                    wakeAll(error);
-                    return;
-                  }
-                  try {
-                    threads.execute(() -> walkFrom(ts));
-                  } catch (RejectedExecutionException closed) {
-                    wakeAll(closed);
-                  }
-                });
+            .whenComplete((reached, error) -> {
+              if (error != null) {
+                wakeAll(error);
+                return;
+              }
+              try {
+                threads.execute(() -> walkFrom(ts));
+              } catch (RejectedExecutionException closed) {
+                wakeAll(closed);
+              }
+            });
   }
 
   private void walkFrom(long from) {
@@ -410,7 +410,7 @@ public final class IdleWatches {
       walks = false;
     }
     for (CompletableFuture<Long> wake : wakes) {
-      boolean unused = error == null ? wake.complete(0L) : wake.completeExceptionally(error);
+      var _ = error == null ? wake.complete(0L) : wake.completeExceptionally(error);
     }
   }
 

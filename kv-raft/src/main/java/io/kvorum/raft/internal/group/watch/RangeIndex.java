@@ -78,9 +78,8 @@ final class RangeIndex<T> {
     } else {
       byPrefix
           .headMap(key.length, true)
-          .forEach(
-              (length, same) ->
-                  found.addAll(same.getOrDefault(ByteBuffer.wrap(key, 0, length), Set.of())));
+          .forEach((length, same) ->
+              found.addAll(same.getOrDefault(ByteBuffer.wrap(key, 0, length), Set.of())));
     }
     found.removeIf(item -> !rangeOf.apply(item).covers(change));
     return found;

@@ -260,15 +260,14 @@ final class Subscription implements Flow.Subscription, Runnable {
     }
     wait = whenApplied.apply(position + 1);
     waiting = wait;
-    CompletableFuture<Long> unused =
-        wait.whenComplete(
-            (reached, failure) -> {
-              if (failure == null) {
-                wake();
-              } else if (!(failure instanceof CancellationException)) {
-                end(CompletionCause.of(failure)); // the replica of a group stops
-              }
-            });
+    CompletableFuture<Long> _ =
+        wait.whenComplete((reached, failure) -> {
+          if (failure == null) {
+            wake();
+          } else if (!(failure instanceof CancellationException)) {
+            end(CompletionCause.of(failure)); // the replica of a group stops
+          }
+        });
   }
 
   /* At most one alarm at a time: if it comes too early, the turn sets the next alarm. */
@@ -281,7 +280,7 @@ final class Subscription implements Flow.Subscription, Runnable {
         ticker.completeOnTimeout(
             new CompletableFuture<Boolean>(), true, nanos, TimeUnit.NANOSECONDS);
     alarm = set;
-    CompletableFuture<Void> unused = set.thenRun(this::wake);
+    CompletableFuture<Void> _ = set.thenRun(this::wake);
   }
 
   private static void cancel(@Nullable CompletableFuture<?> future) {

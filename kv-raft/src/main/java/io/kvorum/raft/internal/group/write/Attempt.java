@@ -90,7 +90,7 @@ final class Attempt implements ProposalBatcher.Proposal {
     if (delay == null) {
       step.run();
     } else {
-      CompletableFuture<Void> unused = delay.thenRun(step);
+      var _ = delay.thenRun(step);
     }
   }
 
@@ -108,7 +108,7 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   private void refuse(Tail.Refusal refusal) {
     Reply reply = new Reply(LogPosition.NONE, false, List.of(refusal.outcome()));
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         owner.arbiter().refused(refusal, sender).thenRun(() -> applied(reply));
   }
 

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.group.write;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class DelayedWrite implements PendingWrite {
 
   private final CompletableFuture<Reply> reply = new CompletableFuture<>();
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private @Nullable PendingWrite submitted;
@@ -25,19 +24,18 @@ final class DelayedWrite implements PendingWrite {
    * @param submit submits the write, see {@link Submitter#write}
    */
   DelayedWrite(CompletableFuture<Void> condition, Supplier<PendingWrite> submit) {
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         condition
             .thenCompose(nothing -> submit(submit))
-            .handle(
-                (answer, error) -> {
-                  return error == null
-                      ? reply.complete(answer)
-                      : reply.completeExceptionally(CompletionCause.of(error));
-                });
+            .handle((answer, error) -> {
+              return error == null
+                  ? reply.complete(answer)
+                  : reply.completeExceptionally(CompletionCause.of(error));
+            });
   }
 
   private CompletableFuture<Reply> submit(Supplier<PendingWrite> submit) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (reply.isDone()) {
         return reply;
       }
@@ -51,7 +49,7 @@ final class DelayedWrite implements PendingWrite {
 
   @Override
   public void keepOutcome(CompletableFuture<Boolean> inDoubt) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       callInDoubt = inDoubt;
       if (submitted != null) {
         submitted.keepOutcome(inDoubt);
@@ -66,7 +64,7 @@ final class DelayedWrite implements PendingWrite {
 
   @Override
   public KvException giveUp(String why, @Nullable Throwable cause) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (submitted != null) {
         return submitted.giveUp(why, cause);
       }

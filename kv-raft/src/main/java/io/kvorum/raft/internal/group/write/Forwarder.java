@@ -108,7 +108,7 @@ final class Forwarder {
 
   /** Sends the command now and alone, past those that wait. */
   void sendPast(Attempt attempt) {
-    Runnable unused = attempt.enter(); // only a numbered transaction is refused
+    var _ = attempt.enter(); // only a numbered transaction is refused
     Message message = new Message(List.of(attempt), attempt.timeoutMillis());
     synchronized (this) {
       unanswered++;
@@ -228,13 +228,12 @@ final class Forwarder {
     scheduler.watch(
         CompletableFuture.completedFuture(request)
             .thenCompose(same -> peers.ask(leader, same))
-            .handle(
-                (answer, error) -> {
-                  // First: a caller that is answered may send its next write at once.
-                  ended(sent.size());
-                  CallThreads.together(() -> tell(sent, answer, error));
-                  return null;
-                }));
+            .handle((answer, error) -> {
+              // First: a caller that is answered may send its next write at once.
+              ended(sent.size());
+              CallThreads.together(() -> tell(sent, answer, error));
+              return null;
+            }));
   }
 
   private void ended(int commands) {

@@ -61,27 +61,23 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
 
   /* Adds the keys that the request deletes. */
   private static boolean storesNoValue(Request request, List<KeyRange> deleted) {
-    if (request instanceof Request.Once once) {
-      return storesNoValue(once.request(), deleted);
-    } else if (request instanceof Request.Lease lease) {
-      return lease.batch().steps().stream().noneMatch(LeaseStep::adds);
-    } else if (request instanceof Request.DeletePrefix delete) {
-      return deleted.add(KeyRange.prefix(delete.prefix()));
-    } else if (request instanceof Request.Write write) {
-      return areDeletes(write.mutations(), deleted)
-          && areConditionalDeletes(write.updates(), deleted);
-    } else if (request instanceof Request.OnePhase one) {
-      return onlyDeletes(one.transaction(), deleted);
-    } else if (request instanceof Request.Prepare prepare) {
-      return onlyDeletes(prepare.transaction(), deleted);
-    }
-    return Urgency.isUrgent(request)
-        || request instanceof Request.Decide
-        || request instanceof Request.AbortUpload
-        || request instanceof Request.Fence
-        || request instanceof Request.OpenSession
-        || request instanceof Request.KeepAlive
-        || request instanceof Request.CloseSession;
+    return switch (request) {
+      case Request.Once once -> storesNoValue(once.request(), deleted);
+      case Request.Lease lease -> lease.batch().steps().stream().noneMatch(LeaseStep::adds);
+      case Request.DeletePrefix delete -> deleted.add(KeyRange.prefix(delete.prefix()));
+      case Request.Write write ->
+          areDeletes(write.mutations(), deleted) && areConditionalDeletes(write.updates(), deleted);
+      case Request.OnePhase one -> onlyDeletes(one.transaction(), deleted);
+      case Request.Prepare prepare -> onlyDeletes(prepare.transaction(), deleted);
+      default ->
+          Urgency.isUrgent(request)
+              || request instanceof Request.Decide
+              || request instanceof Request.AbortUpload
+              || request instanceof Request.Fence
+              || request instanceof Request.OpenSession
+              || request instanceof Request.KeepAlive
+              || request instanceof Request.CloseSession;
+    };
   }
 
   private static boolean onlyDeletes(TransactionRequest transaction, List<KeyRange> deleted) {

@@ -255,7 +255,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   private void tryLater(String why) {
     long pause = Math.min(progress.pauseFor(why, submitter.scheduler()), deadline.remainingNanos());
-    boolean unused = news().await(newsSeen, pause, this::attempt);
+    boolean _ = news().await(newsSeen, pause, this::attempt);
   }
 
   private LeaderSignal news() {
@@ -306,19 +306,18 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void askForNumber() {
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         submitter
             .sessions()
             .ticket()
-            .handle(
-                (ticket, error) -> {
-                  if (ticket == null) {
-                    notNumbered(error);
-                  } else if (take(ticket)) {
-                    attempt();
-                  }
-                  return null;
-                });
+            .handle((ticket, error) -> {
+              if (ticket == null) {
+                notNumbered(error);
+              } else if (take(ticket)) {
+                attempt();
+              }
+              return null;
+            });
   }
 
   private void notNumbered(@Nullable Throwable error) {
@@ -430,7 +429,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /** Ends the call because the node has stopped. */
   void stop(KvException reason) {
-    KvException unused = end(reason, "the node stopped while the write was in progress", reason);
+    var _ = end(reason, "the node stopped while the write was in progress", reason);
   }
 
   @Override
@@ -453,7 +452,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
         unmet instanceof UpgradeIncompleteException upgrade
             ? upgrade
             : new UnavailableException(cause + NOT_PROPOSED, null);
-    KvException unused = end(ifNowhere, cause + MAY_COMMIT, null);
+    var _ = end(ifNowhere, cause + MAY_COMMIT, null);
   }
 
   /* Ends the call as never proposed if that is certain, else with an unknown outcome. */
@@ -524,15 +523,14 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       ticket.session().answered(ticket);
       return;
     }
-    CompletableFuture<Void> unused =
-        call.thenAccept(
-            isInDoubt -> {
-              if (isInDoubt) {
-                ticket.session().inDoubt(ticket);
-              } else {
-                ticket.session().answered(ticket);
-              }
-            });
+    CompletableFuture<Void> _ =
+        call.thenAccept(isInDoubt -> {
+          if (isInDoubt) {
+            ticket.session().inDoubt(ticket);
+          } else {
+            ticket.session().answered(ticket);
+          }
+        });
   }
 
   private void meetDemand() {

@@ -111,11 +111,10 @@ public final class Submitter {
   private CompletableFuture<Reply> propose(ProposalGate entry) {
     return route
         .propose(entry)
-        .thenApply(
-            reply -> {
-              arbiter.hotKeys().countConflicts(reply);
-              return reply;
-            });
+        .thenApply(reply -> {
+          arbiter.hotKeys().countConflicts(reply);
+          return reply;
+        });
   }
 
   /**
@@ -306,7 +305,7 @@ public final class Submitter {
   /* Only while something is under way. */
   private void awaitNews(long seen) {
     if (!awaitsNews.get() && !awaitsNews.getAndSet(true)) {
-      boolean unused = scheduler.leaderSignal().await(seen, POLL_NANOS, this::followLeader);
+      boolean _ = scheduler.leaderSignal().await(seen, POLL_NANOS, this::followLeader);
     }
   }
 

@@ -155,21 +155,18 @@ public final class WriteSessions {
 
   private void open(CompletableFuture<Void> open) {
     long sent = nanoTime.getAsLong();
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         submit(new Request.OpenSession(timeToLive.toMillis()), OPEN_TIMEOUT)
-            .handle(
-                (outcome, error) -> {
-                  opened(outcome, sent);
-                  if (outcome instanceof Outcome.Committed) {
-                    open.complete(null);
-                  } else { // as a rule: too many are open
-                    open.completeExceptionally(
-                        error != null
-                            ? error
-                            : new OverloadedException(String.valueOf(outcome), SOON));
-                  }
-                  return null;
-                });
+            .handle((outcome, error) -> {
+              opened(outcome, sent);
+              if (outcome instanceof Outcome.Committed) {
+                open.complete(null);
+              } else { // as a rule: too many are open
+                open.completeExceptionally(
+                    error != null ? error : new OverloadedException(String.valueOf(outcome), SOON));
+              }
+              return null;
+            });
   }
 
   private synchronized void opened(@Nullable Outcome outcome, long sent) {
@@ -226,17 +223,16 @@ public final class WriteSessions {
   private void keepAlive(ClientSession session) {
     long sent = nanoTime.getAsLong();
     Duration timeout = timeToLive.dividedBy(3);
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         submit(new Request.KeepAlive(session.id()), min(timeout, OPEN_TIMEOUT))
-            .handle(
-                (outcome, error) -> {
-                  if (outcome instanceof Outcome.Committed) {
-                    session.sign(sent);
-                  } else if (outcome instanceof Outcome.SessionUnknown) {
-                    expired(session);
-                  }
-                  return null; // else the next tick tries again
-                });
+            .handle((outcome, error) -> {
+              if (outcome instanceof Outcome.Committed) {
+                session.sign(sent);
+              } else if (outcome instanceof Outcome.SessionUnknown) {
+                expired(session);
+              }
+              return null; // else the next tick tries again
+            });
   }
 
   private static Duration min(Duration a, Duration b) {
@@ -262,7 +258,7 @@ public final class WriteSessions {
 
   /* A session that is not ended this way expires. */
   private void end(ClientSession session) {
-    CompletableFuture<Outcome> unused = submit(new Request.CloseSession(session.id()), END_TIMEOUT);
+    var _ = submit(new Request.CloseSession(session.id()), END_TIMEOUT);
   }
 
   /**

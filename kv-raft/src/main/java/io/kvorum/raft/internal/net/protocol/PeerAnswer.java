@@ -184,12 +184,11 @@ public sealed interface PeerAnswer {
     /** {@code host:port} of each voter, by name. */
     public SortedMap<String, String> addresses() {
       SortedMap<String, String> addresses = new TreeMap<>();
-      members.forEach(
-          (id, member) -> {
-            if (member.role() == GroupMember.Role.VOTER) {
-              addresses.put(id, member.address());
-            }
-          });
+      members.forEach((id, member) -> {
+        if (member.role() == GroupMember.Role.VOTER) {
+          addresses.put(id, member.address());
+        }
+      });
       return addresses;
     }
   }

@@ -54,17 +54,18 @@ public final class Protos {
   /** A read for which the member finds the timestamp. */
   public static ReadProto.Builder read(ReadOptions options) {
     ReadProto.Builder read = ReadProto.newBuilder();
-    if (options instanceof ReadOptions.AtLeast atLeast) {
-      return read.setConsistency(Consistency.AT_LEAST).setValue(atLeast.commitTs());
-    } else if (options instanceof ReadOptions.At at) {
-      return read.setConsistency(Consistency.AT).setValue(at.timestamp());
-    } else if (options instanceof ReadOptions.Stale stale) {
-      return read.setConsistency(Consistency.STALE)
-          .setValue(TimeUnit.MILLISECONDS.convert(stale.maxAge()));
-    }
-    return options instanceof ReadOptions.Lease
-        ? read.setConsistency(Consistency.LEASE)
-        : read.setIsDefault(ReadKind.of(options) == ReadKind.DEFAULT);
+    return switch (options) {
+      case ReadOptions.AtLeast atLeast ->
+          read.setConsistency(Consistency.AT_LEAST).setValue(atLeast.commitTs());
+      case ReadOptions.At at -> read.setConsistency(Consistency.AT).setValue(at.timestamp());
+      case ReadOptions.Stale stale ->
+          read.setConsistency(Consistency.STALE)
+              .setValue(TimeUnit.MILLISECONDS.convert(stale.maxAge()));
+      default ->
+          options instanceof ReadOptions.Lease
+              ? read.setConsistency(Consistency.LEASE)
+              : read.setIsDefault(ReadKind.of(options) == ReadKind.DEFAULT);
+    };
   }
 
   /** A read at a timestamp that the client has found. */

@@ -20,14 +20,12 @@ public enum ReadKind {
 
   public static ReadKind of(ReadOptions options) {
     Preconditions.notNull(options, "options");
-    if (options instanceof ReadOptions.Linearizable) {
-      return DefaultRead.is(options) ? DEFAULT : LINEARIZABLE;
-    } else if (options instanceof ReadOptions.Lease) {
-      return LEASE;
-    } else if (options instanceof ReadOptions.AtLeast) {
-      return AT_LEAST;
-    }
-    return options instanceof ReadOptions.At ? AT : STALE;
+    return switch (options) {
+      case ReadOptions.Linearizable _ -> DefaultRead.is(options) ? DEFAULT : LINEARIZABLE;
+      case ReadOptions.Lease _ -> LEASE;
+      case ReadOptions.AtLeast _ -> AT_LEAST;
+      default -> options instanceof ReadOptions.At ? AT : STALE;
+    };
   }
 
   /** Whether the read sees every write that was acknowledged before it. */

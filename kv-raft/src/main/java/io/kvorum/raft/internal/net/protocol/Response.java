@@ -32,11 +32,8 @@ public final class Response<A extends PeerAnswer> {
   public static <A extends PeerAnswer> CompletableFuture<Response<A>> to(
       PeerRequest.Expects<A> request, CompletableFuture<PeerAnswer> asked) {
     Class<A> type = request.answerType();
-    return asked.handle(
-        (answer, error) ->
-            error == null
-                ? of(type, answer)
-                : new Response<>(null, null, CompletionCause.of(error)));
+    return asked.handle((answer, error) ->
+        error == null ? of(type, answer) : new Response<>(null, null, CompletionCause.of(error)));
   }
 
   /** The response that an answer is to a request that expects this type. */

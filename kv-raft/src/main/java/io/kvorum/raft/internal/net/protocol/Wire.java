@@ -76,107 +76,99 @@ public final class Wire {
             .setRecipient(addressed.recipient());
     PeerRequest request = addressed.request();
     ByteString payload = ByteString.EMPTY;
-    if (request instanceof PeerRequest.Submit submit) {
-      proto
-          .setSubmit(submit.mayForward())
-          .setTimeoutMillis(submit.timeoutMillis())
-          .setFirstSendBy(submit.firstSendBy())
-          .setMember(submit.waiter());
-      payload = submit.command();
-    } else if (request instanceof PeerRequest.SubmitAll all) {
-      proto
-          .setTimeoutMillis(all.timeoutMillis())
-          .setFirstSendBy(all.firstSendBy())
-          .setMember(all.waiter())
-          .setSubmitAll(
-              SubmitAllProto.newBuilder()
-                  .addAllCommands(all.commands())
-                  .setMayForward(all.mayForward()));
-    } else if (request instanceof PeerRequest.TermProbe probe) {
-      proto.setTermProbe(true).setMember(probe.asker());
-    } else if (request instanceof PeerRequest.ReadIndex read) {
-      ReadIndexProto.Builder index = ReadIndexProto.newBuilder().setByLease(read.byLease());
-      read.term().ifPresent(index::setTerm);
-      proto.setReadIndex(index).setMember(read.asker()).setTimeoutMillis(read.timeoutMillis());
-    } else if (request instanceof PeerRequest.Call call) {
-      proto.setCall(call.call());
-    } else if (request instanceof PeerRequest.StoreBlob store) {
-      proto.setStoreBlob(Protos.bytes(store.blob().encode()));
-      payload = store.content();
-    } else {
-      fill(proto, request);
+    switch (request) {
+      case PeerRequest.Submit submit -> {
+        proto
+            .setSubmit(submit.mayForward())
+            .setTimeoutMillis(submit.timeoutMillis())
+            .setFirstSendBy(submit.firstSendBy())
+            .setMember(submit.waiter());
+        payload = submit.command();
+      }
+      case PeerRequest.SubmitAll all ->
+          proto
+              .setTimeoutMillis(all.timeoutMillis())
+              .setFirstSendBy(all.firstSendBy())
+              .setMember(all.waiter())
+              .setSubmitAll(
+                  SubmitAllProto.newBuilder()
+                      .addAllCommands(all.commands())
+                      .setMayForward(all.mayForward()));
+      case PeerRequest.TermProbe probe -> proto.setTermProbe(true).setMember(probe.asker());
+      case PeerRequest.ReadIndex read -> {
+        ReadIndexProto.Builder index = ReadIndexProto.newBuilder().setByLease(read.byLease());
+        read.term().ifPresent(index::setTerm);
+        proto.setReadIndex(index).setMember(read.asker()).setTimeoutMillis(read.timeoutMillis());
+      }
+      case PeerRequest.Call call -> proto.setCall(call.call());
+      case PeerRequest.StoreBlob store -> {
+        proto.setStoreBlob(Protos.bytes(store.blob().encode()));
+        payload = store.content();
+      }
+      case PeerRequest.Heartbeats heartbeats ->
+          proto.setHeartbeats(HeartbeatsProto.newBuilder().addAllMessages(heartbeats.beats()));
+      case PeerRequest.Turn turn ->
+          proto.setTurn(
+              TurnProto.newBuilder()
+                  .setStep(turn.step().code)
+                  .setNumber(turn.number())
+                  .setKey(turn.keys().get(0))
+                  .addAllMoreKeys(turn.keys().subList(1, turn.keys().size()))
+                  .setProcess(turn.process())
+                  .setAgeNanos(turn.ageNanos()));
+      case PeerRequest.ReadLease lease -> {
+        ReadLeaseProto.Builder step =
+            ReadLeaseProto.newBuilder()
+                .setStep(LEASE_STEPS.indexOf(lease.step()))
+                .setStart(lease.start())
+                .setNumber(lease.number());
+        lease.term().ifPresent(step::setTerm);
+        proto.setReadLease(step).setMember(lease.holder());
+      }
+      case PeerRequest.Transfer transfer ->
+          proto
+              .setTransfer(true)
+              .setMember(transfer.to())
+              .setTimeoutMillis(transfer.timeoutMillis());
+      case PeerRequest.HandshakeRequest greeting ->
+          proto
+              .setMember(greeting.asker())
+              .setAddress(greeting.address())
+              .setGreeting(
+                  GreetingProto.newBuilder()
+                      .setIncarnation(greeting.start())
+                      .setRemembers(greeting.isAdmitted())
+                      .addAllMembers(greeting.members())
+                      .addAllEarlier(greeting.earlier()));
+      case PeerRequest.Clock _ -> proto.setClock(true);
+      case PeerRequest.PrepareHandOver prepare ->
+          proto.setPrepareHandOver(true).setMember(prepare.successor());
+      case PeerRequest.AskMembers ask -> proto.setMembers(true).setTimeoutMillis(ask.waitMillis());
+      case PeerRequest.AskNodeStatus _ -> proto.setCondition(true);
+      case PeerRequest.AddMember add ->
+          proto
+              .setAddMember(true)
+              .setCaller(add.caller())
+              .setAsLearner(add.asLearner())
+              .setMember(add.id())
+              .setAddress(add.address())
+              .setTimeoutMillis(add.timeoutMillis());
+      case PeerRequest.RemoveMember remove ->
+          proto
+              .setRemoveMember(true)
+              .setCaller(remove.caller())
+              .setMember(remove.id())
+              .setTimeoutMillis(remove.timeoutMillis());
+      case PeerRequest.Checksums checksums -> proto.setChecksums(checksums.upTo());
+      case PeerRequest.CloseTimestamp _ -> proto.setCloseTimestamp(true);
+      case PeerRequest.Pause pause -> proto.setPause(true).setTimeoutMillis(pause.silenceMillis());
+      case PeerRequest.Resume resume ->
+          proto.setResume(Protos.pair(resume.number(), resume.after()));
+      case PeerRequest.FetchBlob fetch -> proto.setFetchBlob(Protos.bytes(fetch.blob().encode()));
+      case PeerRequest.HoldsBlobs holds ->
+          proto.setHoldsBlobs(Protos.pair(holds.index(), holds.upload()));
     }
     return frame(proto.build(), payload);
-  }
-
-  private static void fill(RequestProto.Builder proto, PeerRequest request) {
-    if (request instanceof PeerRequest.Heartbeats heartbeats) {
-      proto.setHeartbeats(HeartbeatsProto.newBuilder().addAllMessages(heartbeats.beats()));
-    } else if (request instanceof PeerRequest.Turn turn) {
-      proto.setTurn(
-          TurnProto.newBuilder()
-              .setStep(turn.step().code)
-              .setNumber(turn.number())
-              .setKey(turn.keys().get(0))
-              .addAllMoreKeys(turn.keys().subList(1, turn.keys().size()))
-              .setProcess(turn.process())
-              .setAgeNanos(turn.ageNanos()));
-    } else if (request instanceof PeerRequest.ReadLease lease) {
-      ReadLeaseProto.Builder step =
-          ReadLeaseProto.newBuilder()
-              .setStep(LEASE_STEPS.indexOf(lease.step()))
-              .setStart(lease.start())
-              .setNumber(lease.number());
-      lease.term().ifPresent(step::setTerm);
-      proto.setReadLease(step).setMember(lease.holder());
-    } else if (request instanceof PeerRequest.Transfer transfer) {
-      proto.setTransfer(true).setMember(transfer.to()).setTimeoutMillis(transfer.timeoutMillis());
-    } else if (request instanceof PeerRequest.HandshakeRequest greeting) {
-      proto
-          .setMember(greeting.asker())
-          .setAddress(greeting.address())
-          .setGreeting(
-              GreetingProto.newBuilder()
-                  .setIncarnation(greeting.start())
-                  .setRemembers(greeting.isAdmitted())
-                  .addAllMembers(greeting.members())
-                  .addAllEarlier(greeting.earlier()));
-    } else if (request instanceof PeerRequest.Clock) {
-      proto.setClock(true);
-    } else if (request instanceof PeerRequest.PrepareHandOver prepare) {
-      proto.setPrepareHandOver(true).setMember(prepare.successor());
-    } else if (request instanceof PeerRequest.AskMembers ask) {
-      proto.setMembers(true).setTimeoutMillis(ask.waitMillis());
-    } else if (request instanceof PeerRequest.AskNodeStatus) {
-      proto.setCondition(true);
-    } else if (request instanceof PeerRequest.AddMember add) {
-      proto
-          .setAddMember(true)
-          .setCaller(add.caller())
-          .setAsLearner(add.asLearner())
-          .setMember(add.id())
-          .setAddress(add.address())
-          .setTimeoutMillis(add.timeoutMillis());
-    } else if (request instanceof PeerRequest.RemoveMember remove) {
-      proto
-          .setRemoveMember(true)
-          .setCaller(remove.caller())
-          .setMember(remove.id())
-          .setTimeoutMillis(remove.timeoutMillis());
-    } else if (request instanceof PeerRequest.Checksums checksums) {
-      proto.setChecksums(checksums.upTo());
-    } else if (request instanceof PeerRequest.CloseTimestamp) {
-      proto.setCloseTimestamp(true);
-    } else if (request instanceof PeerRequest.Pause pause) {
-      proto.setPause(true).setTimeoutMillis(pause.silenceMillis());
-    } else if (request instanceof PeerRequest.Resume resume) {
-      proto.setResume(Protos.pair(resume.number(), resume.after()));
-    } else if (request instanceof PeerRequest.FetchBlob fetch) {
-      proto.setFetchBlob(Protos.bytes(fetch.blob().encode()));
-    } else {
-      PeerRequest.HoldsBlobs holds = (PeerRequest.HoldsBlobs) request;
-      proto.setHoldsBlobs(Protos.pair(holds.index(), holds.upload()));
-    }
   }
 
   /**
@@ -333,74 +325,63 @@ public final class Wire {
   public static ByteString encode(PeerAnswer answer) {
     AnswerProto.Builder proto = AnswerProto.newBuilder();
     ByteString payload = ByteString.EMPTY;
-    if (answer instanceof PeerAnswer.Applied applied) {
-      proto.setApplied(true);
-      payload = applied.reply();
-    } else if (answer instanceof PeerAnswer.Answers answers) {
-      proto.setAnswers(answers(answers));
-    } else if (answer instanceof PeerAnswer.Term term) {
-      proto.setTerm(Protos.pair(term.term(), term.promiseMillis()));
-    } else if (answer instanceof PeerAnswer.Index index) {
-      proto.setIndex(index.index()).setIndexTerm(index.term());
-    } else if (answer instanceof PeerAnswer.Result result) {
-      proto.setResult(result.result());
-    } else if (answer instanceof PeerAnswer.BlobIs blob) {
-      proto.setBlob(true);
-      payload = blob.content();
-    } else {
-      fill(proto, answer);
+    switch (answer) {
+      case PeerAnswer.Applied applied -> {
+        proto.setApplied(true);
+        payload = applied.reply();
+      }
+      case PeerAnswer.Answers answers -> proto.setAnswers(answers(answers));
+      case PeerAnswer.Term term -> proto.setTerm(Protos.pair(term.term(), term.promiseMillis()));
+      case PeerAnswer.Index index -> proto.setIndex(index.index()).setIndexTerm(index.term());
+      case PeerAnswer.Result result -> proto.setResult(result.result());
+      case PeerAnswer.BlobIs blob -> {
+        proto.setBlob(true);
+        payload = blob.content();
+      }
+      case PeerAnswer.Heartbeats heartbeats ->
+          proto.setHeartbeats(HeartbeatsProto.newBuilder().addAllMessages(heartbeats.replies()));
+      case PeerAnswer.ReadLease lease ->
+          proto.setReadLease(
+              LeaseVerdictProto.newBuilder()
+                  .setVerdict(VERDICTS.indexOf(lease.verdict()))
+                  .setTerm(lease.term())
+                  .setFloor(lease.floor())
+                  .setLapses(lease.lapses()));
+      case PeerAnswer.Done _ -> proto.setDone(true);
+      case PeerAnswer.HandshakeResponse known ->
+          proto.setAcquainted(
+              AcquaintedProto.newBuilder()
+                  .setTerm(known.term())
+                  .setRemembers(known.isAdmitted())
+                  .setOutdatesAsker(known.outdatesAsker())
+                  .setBeganWithAsker(known.beganWithAsker())
+                  .setAfterRemoval(known.isAfterRemoval())
+                  .setEpochMillis(known.epochMillis()));
+      case PeerAnswer.Clock clock ->
+          proto.setClock(Protos.pair(clock.epochMillis(), clock.level()));
+      case PeerAnswer.Members members -> proto.setMembers(members(members));
+      case PeerAnswer.NodeStatus nodeStatus ->
+          proto.setCondition(
+              ResultProto.newBuilder()
+                  .setStatus(nodeStatus.status())
+                  .putAllFacts(nodeStatus.facts()));
+      case PeerAnswer.Checksums checksums -> proto.setChecksums(checksums(checksums));
+      case PeerAnswer.Closed closed ->
+          proto.setClosed(Protos.pair(closed.lastCommitTs(), closed.closedTs()));
+      case PeerAnswer.Paused paused -> {
+        PausedProto.Builder pause =
+            PausedProto.newBuilder()
+                .setNumber(paused.number())
+                .setLastCommitTs(paused.lastCommitTs());
+        paused.prepared().forEach(id -> pause.addPrepared(Protos.pair(id.high(), id.low())));
+        proto.setPaused(pause);
+      }
+      case PeerAnswer.BlobStored stored -> proto.setBlobStored(stored.busy());
+      case PeerAnswer.OtherHistory _ -> proto.setOtherHistory(true);
+      case PeerAnswer.OtherNode other -> proto.setOtherNode(other.id());
+      case PeerAnswer.Refused refused -> proto.setRefused(refused.status());
     }
     return frame(proto.build(), payload);
-  }
-
-  private static void fill(AnswerProto.Builder proto, PeerAnswer answer) {
-    if (answer instanceof PeerAnswer.Heartbeats heartbeats) {
-      proto.setHeartbeats(HeartbeatsProto.newBuilder().addAllMessages(heartbeats.replies()));
-    } else if (answer instanceof PeerAnswer.ReadLease lease) {
-      proto.setReadLease(
-          LeaseVerdictProto.newBuilder()
-              .setVerdict(VERDICTS.indexOf(lease.verdict()))
-              .setTerm(lease.term())
-              .setFloor(lease.floor())
-              .setLapses(lease.lapses()));
-    } else if (answer instanceof PeerAnswer.Done) {
-      proto.setDone(true);
-    } else if (answer instanceof PeerAnswer.HandshakeResponse known) {
-      proto.setAcquainted(
-          AcquaintedProto.newBuilder()
-              .setTerm(known.term())
-              .setRemembers(known.isAdmitted())
-              .setOutdatesAsker(known.outdatesAsker())
-              .setBeganWithAsker(known.beganWithAsker())
-              .setAfterRemoval(known.isAfterRemoval())
-              .setEpochMillis(known.epochMillis()));
-    } else if (answer instanceof PeerAnswer.Clock clock) {
-      proto.setClock(Protos.pair(clock.epochMillis(), clock.level()));
-    } else if (answer instanceof PeerAnswer.Members members) {
-      proto.setMembers(members(members));
-    } else if (answer instanceof PeerAnswer.NodeStatus nodeStatus) {
-      proto.setCondition(
-          ResultProto.newBuilder().setStatus(nodeStatus.status()).putAllFacts(nodeStatus.facts()));
-    } else if (answer instanceof PeerAnswer.Checksums checksums) {
-      proto.setChecksums(checksums(checksums));
-    } else if (answer instanceof PeerAnswer.Closed closed) {
-      proto.setClosed(Protos.pair(closed.lastCommitTs(), closed.closedTs()));
-    } else if (answer instanceof PeerAnswer.Paused paused) {
-      PausedProto.Builder pause =
-          PausedProto.newBuilder()
-              .setNumber(paused.number())
-              .setLastCommitTs(paused.lastCommitTs());
-      paused.prepared().forEach(id -> pause.addPrepared(Protos.pair(id.high(), id.low())));
-      proto.setPaused(pause);
-    } else if (answer instanceof PeerAnswer.BlobStored stored) {
-      proto.setBlobStored(stored.busy());
-    } else if (answer instanceof PeerAnswer.OtherHistory) {
-      proto.setOtherHistory(true);
-    } else if (answer instanceof PeerAnswer.OtherNode other) {
-      proto.setOtherNode(other.id());
-    } else {
-      proto.setRefused(((PeerAnswer.Refused) answer).status());
-    }
   }
 
   private static AnswersProto.Builder answers(PeerAnswer.Answers answers) {

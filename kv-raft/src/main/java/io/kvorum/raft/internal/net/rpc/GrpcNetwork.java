@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -81,7 +80,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     private final PeerStream work;
     private final PeerStream writes;
     private final PeerStream brief;
-    private final Mutex mutex = new Mutex();
+    private final Object mutex = new Object();
     private @Nullable PeerStream bulk; // guarded by mutex
     private @Nullable PeerStream leases; // guarded by mutex
 
@@ -141,7 +140,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
     }
 
     private PeerStream bulk() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
         return bulk;
       }
@@ -149,14 +148,14 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
 
     /* In a stream of their own, renewals do not wait behind thousands of forwarded writes. */
     private PeerStream leases() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         leases = leases == null ? open(PeerProtocol.WORK) : leases;
         return leases;
       }
     }
 
     private List<PeerStream> streams() {
-      try (var held = mutex.hold()) {
+      synchronized (mutex) {
         return Stream.of(quick, work, writes, brief, bulk, leases)
             .filter(Objects::nonNull)
             .toList();

@@ -118,13 +118,12 @@ public final class HostNames extends NameResolverProvider {
               .setAddressesOrError(StatusOr.fromValue(addresses(address)))
               .build();
       args.getSynchronizationContext()
-          .execute(
-              () -> {
-                underWay = false;
-                if (listener != null) {
-                  listener.onResult(found);
-                }
-              });
+          .execute(() -> {
+            underWay = false;
+            if (listener != null) {
+              listener.onResult(found);
+            }
+          });
     }
 
     @Override

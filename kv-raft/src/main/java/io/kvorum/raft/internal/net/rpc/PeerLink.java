@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -66,7 +65,7 @@ final class PeerLink {
   private final PeerRequest probe;
   private final long silenceMillis;
   private final Ticker ticker;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private @Nullable Connection current;
@@ -184,11 +183,11 @@ final class PeerLink {
    */
   void poll() {
     Connection connection;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       connection = current;
     }
     if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
-      CompletableFuture<PeerAnswer> unused =
+      CompletableFuture<PeerAnswer> _ =
           ask(connection, new Addressed(null, null, probe), silenceMillis)
               .whenComplete((answer, error) -> connection.probed.set(false));
     }
@@ -199,7 +198,7 @@ final class PeerLink {
    * long ago to tell.
    */
   Optional<String> problem() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
           ? Optional.ofNullable(problem)
           : Optional.empty();
@@ -208,7 +207,7 @@ final class PeerLink {
 
   /** See {@link PeerLinks#needsProbe}. */
   boolean needsProbe() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return current == null
           || (current.owed.get() == 0
               && (problem != null || ticker.nanos() - current.heardNanos > PROOF_NANOS));
@@ -217,7 +216,7 @@ final class PeerLink {
 
   /** See {@link PeerLinks#isSending}. */
   boolean isSending() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return current != null && current.isSending();
     }
   }
@@ -228,14 +227,14 @@ final class PeerLink {
   }
 
   boolean isClosed() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return end != null;
     }
   }
 
   void close(String why) {
     Connection last;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       end = why;
       last = current;
       current = null;
@@ -293,7 +292,7 @@ final class PeerLink {
   }
 
   private void noteError(@Nullable String why) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       problem = why;
       if (why != null) {
         retryAtNanos = ticker.nanos();
@@ -302,7 +301,7 @@ final class PeerLink {
   }
 
   private Connection connection() throws NeverSentException {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (end != null) {
         throw new NeverSentException(end, null);
       }
@@ -317,7 +316,7 @@ final class PeerLink {
   }
 
   private void failed(Connection connection, Throwable cause) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (current != connection) {
         return;
       }

@@ -75,12 +75,11 @@ public final class PeerLinks implements Peers, AutoCloseable {
         longestMessage,
         timeout,
         silenceMillis);
-    first.forEach(
-        (id, address) -> {
-          if (!id.equals(self)) {
-            links.put(id, link(id, address));
-          }
-        });
+    first.forEach((id, address) -> {
+      if (!id.equals(self)) {
+        links.put(id, link(id, address));
+      }
+    });
   }
 
   private PeerLinks(
@@ -165,7 +164,7 @@ public final class PeerLinks implements Peers, AutoCloseable {
 
   private PeerLink link(String peer, String address) {
     PeerLink[] link = new PeerLink[1];
-    var unused =
+    var _ =
         shared.compute(
             peer,
             (id, old) ->

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
-import io.kvorum.api.internal.call.Mutex;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +23,7 @@ final class PeerStream {
 
   private final Consumer<Throwable> whenEnded;
   private final StreamObserver<Envelope> out;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private final Map<Long, CompletableFuture<ByteString>> open = new HashMap<>();
@@ -47,7 +46,7 @@ final class PeerStream {
   CompletableFuture<ByteString> ask(ByteString request) {
     CompletableFuture<ByteString> answer = new CompletableFuture<>();
     long number;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (end != null) {
         return CompletableFuture.failedFuture(new NeverSentException("the stream has ended", end));
       }
@@ -60,26 +59,26 @@ final class PeerStream {
         return CompletableFuture.failedFuture(new NeverSentException("the stream has ended", e));
       }
     }
-    CompletableFuture<ByteString> unused = answer.whenComplete((bytes, error) -> forget(number));
+    CompletableFuture<ByteString> _ = answer.whenComplete((bytes, error) -> forget(number));
     return answer;
   }
 
   private @Nullable CompletableFuture<ByteString> taken(long number) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return open.remove(number);
     }
   }
 
   private void forget(long number) {
-    try (var held = mutex.hold()) {
-      CompletableFuture<ByteString> unused = open.remove(number);
+    synchronized (mutex) {
+      var _ = open.remove(number);
     }
   }
 
   /** Fails all pending and future requests with this cause. */
   void end(Throwable why) {
     List<CompletableFuture<ByteString>> left;
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (end != null) {
         return;
       }

@@ -158,7 +158,7 @@ public final class RpcServer {
 
     @Override
     public void onNext(Envelope request) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           answer(request.message(), connection)
               .thenAccept(answer -> send(new Envelope(request.number(), answer)));
       if (!isBulk) {

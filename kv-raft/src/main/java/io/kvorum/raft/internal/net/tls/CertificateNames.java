@@ -42,11 +42,10 @@ public record CertificateNames(List<String> hosts) {
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
     String wanted = canonical(host);
     return hosts.stream()
-        .anyMatch(
-            name ->
-                address == null
-                    ? matches(canonical(name), wanted)
-                    : Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
+        .anyMatch(name ->
+            address == null
+                ? matches(canonical(name), wanted)
+                : Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
   }
 
   private static String canonical(String name) {

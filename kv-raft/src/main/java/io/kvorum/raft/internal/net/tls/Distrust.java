@@ -37,6 +37,7 @@ final class Distrust {
   }
 
   /** Why a chain was refused with that exception. */
+  @SuppressWarnings("ReferenceEquality")
   static String why(X509Certificate[] chain, X509TrustManager trust, CertificateException refused) {
     Instant now = Ticker.SYSTEM.now().truncatedTo(ChronoUnit.SECONDS);
     for (X509Certificate certificate : chain) {

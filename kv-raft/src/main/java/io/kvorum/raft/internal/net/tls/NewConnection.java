@@ -90,8 +90,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     long timeout = port.limits().millis();
-    var unused =
-        context.executor().schedule(() -> endSilence(context), timeout, TimeUnit.MILLISECONDS);
+    var _ = context.executor().schedule(() -> endSilence(context), timeout, TimeUnit.MILLISECONDS);
   }
 
   private void endSilence(ChannelHandlerContext context) {
@@ -152,14 +151,13 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
           "it uses TLS, but TLS is not configured on this replica");
       return;
     }
-    var unused =
+    var _ =
         tls.handshakeFuture()
-            .addListener(
-                handshake -> {
-                  if (handshake.cause() instanceof SSLHandshakeException e && !isGivenUp(e)) {
-                    port.complain(context.channel().remoteAddress(), reason(e));
-                  }
-                });
+            .addListener(handshake -> {
+              if (handshake.cause() instanceof SSLHandshakeException e && !isGivenUp(e)) {
+                port.complain(context.channel().remoteAddress(), reason(e));
+              }
+            });
   }
 
   /* The other end has closed in the middle: that end logs the reason itself. */
@@ -179,6 +177,6 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
 
   private void refuse(ChannelHandlerContext context, String why) {
     port.complain(context.channel().remoteAddress(), why);
-    var unused = context.close();
+    var _ = context.close();
   }
 }

@@ -78,11 +78,10 @@ final class OwnUserFilter extends ServerTransportFilter implements ServerInterce
         user = user("tcp", entry(caller, 4) + " " + entry(node, 4));
       }
       String own = Integer.toUnsignedString((Integer) Files.getAttribute(PROCESS, "unix:uid"));
-      return user.map(
-              id ->
-                  id.equals(own) || id.equals("0")
-                      ? Status.OK
-                      : refusal(Status.PERMISSION_DENIED, "user " + id))
+      return user.map(id ->
+              id.equals(own) || id.equals("0")
+                  ? Status.OK
+                  : refusal(Status.PERMISSION_DENIED, "user " + id))
           .orElse(UNKNOWN);
     } catch (IOException | UncheckedIOException e) {
       return refusal(UNKNOWN, "a user that cannot be looked up (" + e + ")");

@@ -82,7 +82,7 @@ final class PemFiles implements Supplier<Credentials> {
 
   /** Why the files as they are now are not in force; empty when they are. */
   synchronized Optional<String> problem() {
-    Credentials unused = get();
+    var _ = get();
     return problem;
   }
 

@@ -125,13 +125,12 @@ public final class Tls {
     // written.
     if (now.equals(seen) && !now.equals(said)) {
       said = now;
-      now.ifPresent(
-          why ->
-              LOG.warn(
-                  "could not load the new TLS files: {}; still using the previous"
-                      + " certificate, which expires on {}",
-                  why,
-                  expires()));
+      now.ifPresent(why ->
+          LOG.warn(
+              "could not load the new TLS files: {}; still using the previous"
+                  + " certificate, which expires on {}",
+              why,
+              expires()));
     }
     seen = now;
     warnOfExpiry(Ticker.SYSTEM.now());

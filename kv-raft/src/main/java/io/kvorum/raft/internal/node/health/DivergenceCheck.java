@@ -262,12 +262,11 @@ public final class DivergenceCheck {
       scheduler.watch(
           peers
               .call(peer, new PeerRequest.Checksums(upTo.index()))
-              .thenAccept(
-                  response ->
-                      response
-                          .answer()
-                          .filter(answer -> answer.history().equals(id))
-                          .ifPresentOrElse(answered, () -> differences.remove(peer))));
+              .thenAccept(response ->
+                  response
+                      .answer()
+                      .filter(answer -> answer.history().equals(id))
+                      .ifPresentOrElse(answered, () -> differences.remove(peer))));
     }
 
     /* The newest common index decides: its checksum covers the earlier ones. */
@@ -316,12 +315,11 @@ public final class DivergenceCheck {
 
     private void judgeAgreement(long index) {
       Set<String> equal = new HashSet<>(Set.of(self));
-      agreeing.forEach(
-          (peer, upTo) -> {
-            if (upTo >= index) {
-              equal.add(peer);
-            }
-          });
+      agreeing.forEach((peer, upTo) -> {
+        if (upTo >= index) {
+          equal.add(peer);
+        }
+      });
       if (electorate.isMajority(equal)) {
         settle(index);
         if (index == newest.index()) {

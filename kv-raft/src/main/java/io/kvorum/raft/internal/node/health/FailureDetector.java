@@ -164,18 +164,17 @@ public final class FailureDetector {
   }
 
   private void call(String peer) {
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         links
             .ask(peer, new PeerRequest.TermProbe(server.self()))
-            .handle(
-                (answer, error) -> {
-                  if (error != null && error.getCause() instanceof NeverSentException) {
-                    lost.add(peer);
-                  } else if (error == null && server.leader().isEmpty() && lost.remove(peer)) {
-                    server.redial(peer);
-                  }
-                  return null;
-                });
+            .handle((answer, error) -> {
+              if (error != null && error.getCause() instanceof NeverSentException) {
+                lost.add(peer);
+              } else if (error == null && server.leader().isEmpty() && lost.remove(peer)) {
+                server.redial(peer);
+              }
+              return null;
+            });
   }
 
   /*

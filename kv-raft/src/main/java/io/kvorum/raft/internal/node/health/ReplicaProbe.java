@@ -150,17 +150,15 @@ public final class ReplicaProbe implements ProgressCheck.Group {
     return replica
         .leadership()
         .nodeStatuses(others, server.electionMinMillis())
-        .thenApply(
-            statuses -> {
-              Set<String> sound = new TreeSet<>(Set.of(server.self()));
-              statuses.forEach(
-                  (id, status) -> {
-                    if (!waitsForIo(status) && status.behind().isEmpty()) {
-                      sound.add(id);
-                    }
-                  });
-              return sound.contains(leader) && server.voters().isMajority(sound);
-            });
+        .thenApply(statuses -> {
+          Set<String> sound = new TreeSet<>(Set.of(server.self()));
+          statuses.forEach((id, status) -> {
+            if (!waitsForIo(status) && status.behind().isEmpty()) {
+              sound.add(id);
+            }
+          });
+          return sound.contains(leader) && server.voters().isMajority(sound);
+        });
   }
 
   private boolean waitsForIo(PeerAnswer.NodeStatus node) {
@@ -171,8 +169,7 @@ public final class ReplicaProbe implements ProgressCheck.Group {
 
   @Override
   public void probe(Work work) {
-    CompletableFuture<?> unused =
-        work == Work.READS ? reads.find(deadline(), true, false) : write();
+    var _ = work == Work.READS ? reads.find(deadline(), true, false) : write();
   }
 
   /* A full disk, or the load of another group, says nothing against this replica. */
@@ -180,18 +177,16 @@ public final class ReplicaProbe implements ProgressCheck.Group {
     return CompletableFuture.completedFuture(Commands.request(EMPTY))
         .thenCompose(
             request -> submitter.write(request, Submitter.Condition.NONE, deadline()).reply())
-        .exceptionallyCompose(
-            error -> {
-              Throwable cause = CompletionCause.of(error);
-              return cause instanceof OverloadedException || cause instanceof DiskFullException
-                  ? replica.urgently(EMPTY, deadline())
-                  : CompletableFuture.failedFuture(cause);
-            })
-        .thenApply(
-            reply -> {
-              submitter.unanswered().answered();
-              return reply;
-            });
+        .exceptionallyCompose(error -> {
+          Throwable cause = CompletionCause.of(error);
+          return cause instanceof OverloadedException || cause instanceof DiskFullException
+              ? replica.urgently(EMPTY, deadline())
+              : CompletableFuture.failedFuture(cause);
+        })
+        .thenApply(reply -> {
+          submitter.unanswered().answered();
+          return reply;
+        });
   }
 
   @Override
@@ -210,14 +205,13 @@ public final class ReplicaProbe implements ProgressCheck.Group {
         .context()
         .threads()
         .background()
-        .execute(
-            () -> {
-              try {
-                server.voter().enterTerm(next);
-              } catch (IOException e) { // the replica is closing, or stops for its disk
-                scheduler.reportStep(e);
-              }
-            });
+        .execute(() -> {
+          try {
+            server.voter().enterTerm(next);
+          } catch (IOException e) { // the replica is closing, or stops for its disk
+            scheduler.reportStep(e);
+          }
+        });
   }
 
   private Deadline deadline() {

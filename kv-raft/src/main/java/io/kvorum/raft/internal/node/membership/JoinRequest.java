@@ -147,10 +147,9 @@ public final class JoinRequest {
             leader,
             new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false),
             QUESTION_MILLIS)
-        .orThrow(
-            refused ->
-                new UnavailableException(
-                    "could not get the commit index from " + leader + ": " + refused.why(), null))
+        .orThrow(refused ->
+            new UnavailableException(
+                "could not get the commit index from " + leader + ": " + refused.why(), null))
         .index();
   }
 

@@ -114,7 +114,7 @@ public final class Leadership {
         next = scheduler.nanos() + 2 * (scheduler.nanos() - began);
         poll = MIN_POLL_NANOS;
       }
-      boolean unused =
+      boolean _ =
           Waiting.until(
               deadline,
               scheduler.leaderSignal().next(seen, poll),
@@ -133,7 +133,7 @@ public final class Leadership {
       return Optional.empty();
     }
     try {
-      PeerAnswer unused =
+      var _ =
           Blocking.join(
               scheduler.orTimeout(
                   links.ask(peer, new PeerRequest.TermProbe(server.self())),
@@ -167,23 +167,21 @@ public final class Leadership {
     Deadline end = scheduler.deadline(BEFORE_CLOSE);
     return choose(CHOICE_MILLIS)
         .thenCompose(to -> prepare(to, PREPARE_MILLIS).thenCompose(prepared -> confirm(to)))
-        .thenCompose(
-            to -> {
-              Deadline deadline = end.atMost(MOVE_MILLIS);
-              long last = server.term();
-              return move(to, deadline)
-                  .thenCompose(moved -> until(() -> applied.applied().term() > last, deadline));
-            });
+        .thenCompose(to -> {
+          Deadline deadline = end.atMost(MOVE_MILLIS);
+          long last = server.term();
+          return move(to, deadline)
+              .thenCompose(moved -> until(() -> applied.applied().term() > last, deadline));
+        });
   }
 
   /* Nodes are often stopped together, and a closing leader has no second attempt. */
   private CompletableFuture<String> confirm(String successor) {
     return nodeStatuses(Set.of(successor), CHOICE_MILLIS)
-        .thenCompose(
-            reported ->
-                able(reported).isEmpty()
-                    ? choose(CHOICE_MILLIS)
-                    : CompletableFuture.completedFuture(successor));
+        .thenCompose(reported ->
+            able(reported).isEmpty()
+                ? choose(CHOICE_MILLIS)
+                : CompletableFuture.completedFuture(successor));
   }
 
   private CompletableFuture<String> choose(long millis) {
@@ -191,22 +189,20 @@ public final class Leadership {
     others.removeAll(links.unreachable().keySet());
     others.removeAll(server.silentSince(server.electionMaxMillis()));
     return nodeStatuses(others, millis)
-        .thenApply(
-            reported -> {
-              Set<String> able = able(reported);
-              return successor(able.isEmpty() ? others : able, reported)
-                  .orElseThrow(() -> new UnavailableException(NO_SUCCESSOR, null));
-            });
+        .thenApply(reported -> {
+          Set<String> able = able(reported);
+          return successor(able.isEmpty() ? others : able, reported)
+              .orElseThrow(() -> new UnavailableException(NO_SUCCESSOR, null));
+        });
   }
 
   private static Set<String> able(Map<String, PeerAnswer.NodeStatus> reported) {
     Set<String> able = new TreeSet<>();
-    reported.forEach(
-        (id, nodeStatus) -> {
-          if (nodeStatus.unfit().isEmpty() && nodeStatus.behind().isEmpty()) {
-            able.add(id);
-          }
-        });
+    reported.forEach((id, nodeStatus) -> {
+      if (nodeStatus.unfit().isEmpty() && nodeStatus.behind().isEmpty()) {
+        able.add(id);
+      }
+    });
     return able;
   }
 
@@ -298,9 +294,8 @@ public final class Leadership {
       asked.add(
           links
               .call(peer, new PeerRequest.AskNodeStatus())
-              .thenAccept(
-                  response ->
-                      response.answer().ifPresent(nodeStatus -> reported.put(peer, nodeStatus))));
+              .thenAccept(response ->
+                  response.answer().ifPresent(nodeStatus -> reported.put(peer, nodeStatus))));
     }
     return scheduler
         .orTimeout(
@@ -317,12 +312,11 @@ public final class Leadership {
   public CompletableFuture<Void> transferHere(String to, Deadline deadline) {
     Set<String> peer = server.others().contains(to) ? Set.of(to) : Set.of();
     return nodeStatuses(peer, deadline.remainingMillis() / 4)
-        .thenCompose(
-            reported ->
-                Optional.ofNullable(reported.get(to))
-                    .flatMap(PeerAnswer.NodeStatus::unfit)
-                    .map(why -> refused(to + " is unfit to lead: " + why))
-                    .orElseGet(() -> prepareAndMove(to, deadline)));
+        .thenCompose(reported ->
+            Optional.ofNullable(reported.get(to))
+                .flatMap(PeerAnswer.NodeStatus::unfit)
+                .map(why -> refused(to + " is unfit to lead: " + why))
+                .orElseGet(() -> prepareAndMove(to, deadline)));
   }
 
   /*
@@ -362,8 +356,7 @@ public final class Leadership {
   private String ask(String leader, String to, Deadline deadline) {
     try {
       if (leader.equals(server.self())) {
-        Void unused =
-            Waiting.until(deadline, transferHere(to, deadline), UnavailableException::new);
+        Void _ = Waiting.until(deadline, transferHere(to, deadline), UnavailableException::new);
         return "the leader accepted the transfer, but the new leader has not taken over";
       }
       PeerAnswer answer =

@@ -5,7 +5,6 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
@@ -66,7 +65,7 @@ public final class Membership {
   private final boolean keepsLearners;
   private final BiPredicate<String, String> hasGreeted;
   private final Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
   private @Nullable Addition addition; // the newest; guarded by mutex
 
   private record Addition(Newcomer learner, CompletableFuture<Void> end) {}
@@ -203,14 +202,13 @@ public final class Membership {
 
   /* The next leader may complete a change that this one has begun, and then finds nothing to log. */
   private CompletableFuture<Void> audited(CompletableFuture<Void> end, AuditEvent event) {
-    return end.whenComplete(
-        (nothing, error) -> {
-          if (error == null) {
-            audit.log(event);
-          } else if (!server.isReadyLeader()) {
-            audit.log(event.with("outcome", "unknown"));
-          }
-        });
+    return end.whenComplete((nothing, error) -> {
+      if (error == null) {
+        audit.log(event);
+      } else if (!server.isReadyLeader()) {
+        audit.log(event.with("outcome", "unknown"));
+      }
+    });
   }
 
   /** As the leader, takes the vote from a member. Its node keeps its additional groups. */
@@ -235,7 +233,7 @@ public final class Membership {
     Newcomer silent = pending.learner();
     long limit = Math.max(SILENT_NEWCOMER_MILLIS, 2L * server.electionMaxMillis());
     if (server.progress(silent.id()).filter(seen -> seen.silentMillis() > limit).isPresent()) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           silent
               .check(
                   links,
@@ -245,17 +243,16 @@ public final class Membership {
                   hasGreeted,
                   false,
                   scheduler)
-              .whenComplete(
-                  (nothing, error) -> {
-                    if (error != null && !pending.end().isDone()) {
-                      server.abandon(silent.id());
-                    }
-                  });
+              .whenComplete((nothing, error) -> {
+                if (error != null && !pending.end().isDone()) {
+                  server.abandon(silent.id());
+                }
+              });
     }
   }
 
   private @Nullable Addition newestAddition() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       return addition;
     }
   }
@@ -296,7 +293,7 @@ public final class Membership {
   /* A learner is added at once. A new voter may need hours, and asks again meanwhile. */
   private CompletableFuture<Void> takeIn(
       Newcomer learner, SortedMap<String, String> from, boolean asLearner, AuditEvent event) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (addition != null && !addition.end().isDone()) {
         if (addition.learner().equals(learner)) {
           return addition.end();
@@ -343,11 +340,10 @@ public final class Membership {
 
     PeerLinks link = links.beyond(learner.address());
     new Promotion(learner, link, server, memberView, scheduler, end).begin();
-    return end.whenComplete(
-        (nothing, error) -> {
-          memberView.release(learner.id());
-          link.close();
-        });
+    return end.whenComplete((nothing, error) -> {
+      memberView.release(learner.id());
+      link.close();
+    });
   }
 
   private CompletableFuture<Void> removeHere(
@@ -394,22 +390,20 @@ public final class Membership {
                     remove.timeoutMillis(),
                     TimeUnit.MILLISECONDS)
                 .thenCompose(nothing -> before.apply(remove))
-                .thenCompose(
-                    nothing ->
-                        remove.id().equals(server.self())
-                            ? handOver()
-                            : audited(
-                                leases
-                                    .withoutLeases(() -> members.change(from, to))
-                                    .handle(this::settled),
-                                event)),
+                .thenCompose(nothing ->
+                    remove.id().equals(server.self())
+                        ? handOver()
+                        : audited(
+                            leases
+                                .withoutLeases(() -> members.change(from, to))
+                                .handle(this::settled),
+                            event)),
             remove.timeoutMillis(),
             TimeUnit.MILLISECONDS)
-        .exceptionallyCompose(
-            error ->
-                CompletionCause.of(error) instanceof TimeoutException
-                    ? refused("the remaining members have not caught up, or are unreachable")
-                    : CompletableFuture.failedFuture(error));
+        .exceptionallyCompose(error ->
+            CompletionCause.of(error) instanceof TimeoutException
+                ? refused("the remaining members have not caught up, or are unreachable")
+                : CompletableFuture.failedFuture(error));
   }
 
   /* A leader that removes itself would leave the group without a leader for a while. */
@@ -429,18 +423,15 @@ public final class Membership {
     Map<String, String> behind = new ConcurrentSkipListMap<>();
     return CompletableFuture.allOf(
             reached.stream()
-                .map(
-                    member ->
-                        NodeStatuses.problem(
-                                scheduler, askStatus(member), status -> Stream.of(status.behind()))
-                            .thenAccept(
-                                problem -> problem.ifPresent(why -> behind.put(member, why))))
+                .map(member ->
+                    NodeStatuses.problem(
+                            scheduler, askStatus(member), status -> Stream.of(status.behind()))
+                        .thenAccept(problem -> problem.ifPresent(why -> behind.put(member, why))))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(
-            nothing ->
-                reached.size() - behind.size() > staying.size() / 2
-                    ? CompletableFuture.completedFuture(null)
-                    : refused("no majority of " + staying + " has caught up: " + behind));
+        .thenCompose(nothing ->
+            reached.size() - behind.size() > staying.size() / 2
+                ? CompletableFuture.completedFuture(null)
+                : refused("no majority of " + staying + " has caught up: " + behind));
   }
 
   /* A change goes on when its caller has no time left. */
@@ -471,7 +462,7 @@ public final class Membership {
     if (cause instanceof InvalidArgumentException || cause instanceof KvException) {
       throw (RuntimeException) cause;
     } else if (cause instanceof RaftGroup.NeedsNewLeaderException) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           leadership.handOver(scheduler.deadline(HAND_OVER)).exceptionally(e -> null);
     }
     throw new UnavailableException(String.valueOf(cause.getMessage()), cause);

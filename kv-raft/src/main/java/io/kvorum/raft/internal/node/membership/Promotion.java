@@ -48,18 +48,17 @@ record Promotion(
       scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound)); // the log comes first
       return;
     }
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         link.call(learner.address(), new PeerRequest.HoldsBlobs(index, 0), scheduler, ANSWER_MILLIS)
-            .thenAccept(
-                response -> {
-                  if (!response.isAnswered()) {
-                    response.refusal().ifPresent(no -> memberView.explain(learner.id(), no.why()));
-                    scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound));
-                  } else if (shortRound.hasPassed()) {
-                    begin();
-                  } else if (!change.isDone()) {
-                    memberView.release(learner.id());
-                  }
-                });
+            .thenAccept(response -> {
+              if (!response.isAnswered()) {
+                response.refusal().ifPresent(no -> memberView.explain(learner.id(), no.why()));
+                scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound));
+              } else if (shortRound.hasPassed()) {
+                begin();
+              } else if (!change.isDone()) {
+                memberView.release(learner.id());
+              }
+            });
   }
 }

@@ -75,7 +75,7 @@ public final class Removal {
       return;
     }
     for (String peer : others.get()) {
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           lookup
               .find(server.group(), peer)
               .thenAccept(reply -> reply.ifPresent(this::stopIfRemoved));

@@ -72,7 +72,7 @@ public final class Standby {
         || asking.getAndSet(true)) {
       return;
     }
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         server
             .leader()
             .filter(leader -> isCounted)
@@ -84,11 +84,10 @@ public final class Standby {
   private CompletableFuture<Void> followOrSearch(String leader) {
     return lookup
         .find(server.group(), leader)
-        .thenCompose(
-            reply -> {
-              reply.ifPresent(this::follow);
-              return reply.isPresent() ? CompletableFuture.allOf() : search();
-            });
+        .thenCompose(reply -> {
+          reply.ifPresent(this::follow);
+          return reply.isPresent() ? CompletableFuture.allOf() : search();
+        });
   }
 
   /* Asks all known nodes and the seeds for the leader. */
@@ -98,10 +97,9 @@ public final class Standby {
     addresses.remove(settings.self().address());
     return lookup
         .findAll(server.group(), addresses)
-        .thenCompose(
-            replies ->
-                CompletableFuture.allOf(
-                    leaders(replies).map(this::rejoin).toArray(CompletableFuture<?>[]::new)));
+        .thenCompose(replies ->
+            CompletableFuture.allOf(
+                leaders(replies).map(this::rejoin).toArray(CompletableFuture<?>[]::new)));
   }
 
   private Stream<String> leaders(List<PeerAnswer.Members> replies) {
@@ -119,24 +117,20 @@ public final class Standby {
     handle
         .members()
         .all()
-        .forEach(
-            (id, address) -> {
-              GroupMember member = reply.members().get(id);
-              if (member != null
-                  && !id.equals(server.self())
-                  && !member.address().equals(address)) {
-                handle.port().addresses().announced(id, member.address());
-              }
-            });
+        .forEach((id, address) -> {
+          GroupMember member = reply.members().get(id);
+          if (member != null && !id.equals(server.self()) && !member.address().equals(address)) {
+            handle.port().addresses().announced(id, member.address());
+          }
+        });
   }
 
   /* After any failure, the next poll asks again. */
   private CompletableFuture<?> rejoin(String leader) {
     return lookup
         .find(server.group(), leader)
-        .thenCompose(
-            reply ->
-                reply.isPresent() ? askToBeAdded(leader, reply.get()) : CompletableFuture.allOf());
+        .thenCompose(reply ->
+            reply.isPresent() ? askToBeAdded(leader, reply.get()) : CompletableFuture.allOf());
   }
 
   private CompletableFuture<Void> askToBeAdded(String leader, PeerAnswer.Members reply) {

@@ -127,7 +127,7 @@ final class ClosedTimestamps {
       }
       raising = next;
     }
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         log.apply(
                 new Request.Clock(0, Request.Clock.Kind.CEILING), state.scheduler().deadline(ENTRY))
             .handle((reply, error) -> next.complete(null)); // without it, less is closed

@@ -166,7 +166,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
         };
     try {
       if (upload == 0) {
-        long unused = visit(visitor);
+        var _ = visit(visitor);
         backlog.dropLost(missing);
       } else {
         BlobReads.visit(store, upload, visitor);

@@ -36,13 +36,12 @@ record HoldRelay(SnapshotHolds own, RaftGroup server, PeerLinks links, Scheduler
             CallEffect.READS.call(links, voter, call),
             server.electionMinMillis(),
             TimeUnit.MILLISECONDS)
-        .handle(
-            (result, error) -> {
-              if (error != null
-                  && CompletionCause.of(error) instanceof ReadTimestampCompactedException ended) {
-                throw ended;
-              }
-              return result;
-            });
+        .handle((result, error) -> {
+          if (error != null
+              && CompletionCause.of(error) instanceof ReadTimestampCompactedException ended) {
+            throw ended;
+          }
+          return result;
+        });
   }
 }

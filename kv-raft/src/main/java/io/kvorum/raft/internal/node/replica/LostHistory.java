@@ -58,7 +58,7 @@ record LostHistory(Path directory, @Nullable UUID history) {
 
   private static boolean isInLog(UUID history, Path logDir, GroupSettings group) {
     AtomicBoolean isFound = new AtomicBoolean();
-    RaftLogTail.Result unused =
+    RaftLogTail.Result _ =
         RaftLogTail.check(
             logDir,
             group.maxEntryBytes(),
@@ -69,9 +69,8 @@ record LostHistory(Path directory, @Nullable UUID history) {
   private static boolean begins(UUID history, ByteString command) {
     try {
       return Commands.decode(command).requests().stream()
-          .anyMatch(
-              request ->
-                  request instanceof Request.BeginHistory begin && begin.id().equals(history));
+          .anyMatch(request ->
+              request instanceof Request.BeginHistory begin && begin.id().equals(history));
     } catch (KvException | IllegalArgumentException noWholeCommand) {
       return false; // such as a change of members, or one part of a long command
     }

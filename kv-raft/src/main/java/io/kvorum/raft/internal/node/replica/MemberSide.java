@@ -175,7 +175,7 @@ final class MemberSide {
     }
     try {
       Deadline deadline = scheduler.deadline(Leadership.BEFORE_CLOSE);
-      Object unused =
+      Object _ =
           Waiting.until(deadline, leadership.handOverBeforeClose(), UnavailableException::new);
     } catch (KvException e) {
       // Then the others elect one when they miss this one.

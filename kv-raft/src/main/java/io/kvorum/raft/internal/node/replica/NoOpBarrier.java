@@ -60,7 +60,7 @@ record NoOpBarrier(
       }
       submitter.scheduler().park(POLL_NANOS);
     }
-    LogPosition unused = Waiting.until(deadline, applied, UnavailableException::new);
+    LogPosition _ = Waiting.until(deadline, applied, UnavailableException::new);
 
     return entry;
   }

@@ -141,10 +141,9 @@ record PeerHandlers(
   private CompletableFuture<PeerAnswer> readIndex(PeerRequest.ReadIndex read) {
     return reads
         .findFor(read, Dispatcher.deadline(read.timeoutMillis(), submitter.scheduler()))
-        .thenApply(
-            index -> {
-              replica.server().tellCommitIndex(read.asker());
-              return new PeerAnswer.Index(index.index(), index.term());
-            });
+        .thenApply(index -> {
+          replica.server().tellCommitIndex(read.asker());
+          return new PeerAnswer.Index(index.index(), index.term());
+        });
   }
 }

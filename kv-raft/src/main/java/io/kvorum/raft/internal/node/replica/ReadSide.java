@@ -153,7 +153,7 @@ final class ReadSide {
 
   /** Refuses new calls, and fails those that wait. */
   void stop(Supplier<KvException> reason) {
-    CompletableFuture<?> unused = lease.close();
+    var _ = lease.close();
     indexes.stop(reason);
     watches.stop(reason);
   }

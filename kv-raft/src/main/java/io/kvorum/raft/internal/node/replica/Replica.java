@@ -145,7 +145,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     ReplicaState state = ReplicaState.open(context, opened);
     Replica replica =
         new Replica(context, state, registrar.take(context, state, opened), owner, limit, opened);
-    Scheduler unused = opened.add(context.scheduler()); // so that no task begins on a closed store
+    var _ = opened.add(context.scheduler()); // so that no task begins on a closed store
     return replica;
   }
 
@@ -363,12 +363,11 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         caughtUp.first());
     state
         .events()
-        .watchLeases(
-            lease -> {
-              if (server.isReadyLeader()) {
-                state.observation().lostLeases().expired(server.self(), lease);
-              }
-            });
+        .watchLeases(lease -> {
+          if (server.isReadyLeader()) {
+            state.observation().lostLeases().expired(server.self(), lease);
+          }
+        });
     state
         .events()
         .connect(
@@ -405,10 +404,9 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     server
         .leader()
         .filter(leader -> !leader.equals(loggedLeader.getAndSet(leader)))
-        .ifPresent(
-            leader ->
-                LOG.info(
-                    "{}: the leader of {} is {}", context.id(), context.group().cluster(), leader));
+        .ifPresent(leader ->
+            LOG.info(
+                "{}: the leader of {} is {}", context.id(), context.group().cluster(), leader));
   }
 
   /* Any replica, this one included. */
@@ -481,7 +479,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     while (true) {
       state.lifecycle().check();
       // What a linearizable read needs is just that; who leads may be known a little later.
-      long unused = readSide.readTimestamps.awaitNewest(deadline);
+      var _ = readSide.readTimestamps.awaitNewest(deadline);
       caughtUp.confirm();
       Optional<String> leader = leader();
       if (leader.isPresent()) {
@@ -655,13 +653,12 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         .machine()
         .failure()
         .or(() -> memberSide.removal.find(handle.gate().wasToldRemoved()))
-        .orElseGet(
-            () ->
-                new StoreFailedException(
-                    "Raft closed the replica after a fatal error, such as an OutOfMemoryError."
-                        + " Look for the cause in the org.apache.ratis log, then restart the node"
-                        + " and keep its data directory",
-                    null));
+        .orElseGet(() ->
+            new StoreFailedException(
+                "Raft closed the replica after a fatal error, such as an OutOfMemoryError."
+                    + " Look for the cause in the org.apache.ratis log, then restart the node"
+                    + " and keep its data directory",
+                null));
   }
 
   /* A failure is told by a thread of the replica, which cannot stop it. */
@@ -682,7 +679,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   /** Settles the calls of a failed replica, and stops its Raft. The files stay open. Idempotent. */
   public void stopAfterFailure() {
     settle();
-    var unused = stop.begin();
+    var _ = stop.begin();
   }
 
   /**
@@ -743,8 +740,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     if (lifecycle.failure().isPresent()) {
       return;
     }
-    Object unused =
-        Blocking.join(readSide.lease.close()); // bounded; else writes would wait for its end
+    var _ = Blocking.join(readSide.lease.close()); // bounded; else writes would wait for its end
     writeSide.endSessions(lifecycle);
     memberSide.handOver();
   }

@@ -108,7 +108,7 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
 
   private static void advance(ReplicaState state, Submitter submitter) {
     Deadline deadline = state.scheduler().deadline(ENTRY_TIMEOUT);
-    Object unused =
+    Object _ =
         Waiting.until(
             deadline,
             submitter

@@ -52,14 +52,13 @@ record ReplicaReport(
         "oldest_snapshot",
         holds
             .oldest()
-            .map(
-                held ->
-                    "of "
-                        + Instant.ofEpochMilli(LogTime.millisOf(held.timestamp()))
-                        + ", open for "
-                        + held.open().toSeconds()
-                        + " s on "
-                        + held.holder())
+            .map(held ->
+                "of "
+                    + Instant.ofEpochMilli(LogTime.millisOf(held.timestamp()))
+                    + ", open for "
+                    + held.open().toSeconds()
+                    + " s on "
+                    + held.holder())
             .orElse("none"));
     lines.put("clock", Instant.ofEpochMilli(state.clock().millis()).toString());
     lines.put("max_value_bytes", String.valueOf(context.settings().storeOptions().maxValueBytes()));

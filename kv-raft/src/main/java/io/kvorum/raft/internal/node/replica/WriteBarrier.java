@@ -184,19 +184,17 @@ public final class WriteBarrier {
     Deadline deadline = scheduler.deadline(STEP);
     return submitter
         .urgentHere(Commands.of(new Request.Clock(to)), deadline)
-        .exceptionallyCompose(
-            error ->
-                CompletionCause.of(error) instanceof InvalidArgumentException // by the clock
-                    ? submitter.urgentHere(
-                        Commands.of(new Request.Clock(to, Request.Clock.Kind.LEAP)), deadline)
-                    : CompletableFuture.failedFuture(error))
-        .thenApply(
-            reply -> {
-              if (reply.position().term() != term.getAsLong() || alarm(number, SILENCE).isEmpty()) {
-                throw wasTooLong();
-              }
-              return new PeerAnswer.Done();
-            });
+        .exceptionallyCompose(error ->
+            CompletionCause.of(error) instanceof InvalidArgumentException // by the clock
+                ? submitter.urgentHere(
+                    Commands.of(new Request.Clock(to, Request.Clock.Kind.LEAP)), deadline)
+                : CompletableFuture.failedFuture(error))
+        .thenApply(reply -> {
+          if (reply.position().term() != term.getAsLong() || alarm(number, SILENCE).isEmpty()) {
+            throw wasTooLong();
+          }
+          return new PeerAnswer.Done();
+        });
   }
 
   private static UnavailableException wasTooLong() {

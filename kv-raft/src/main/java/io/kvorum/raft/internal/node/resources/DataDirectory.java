@@ -90,7 +90,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!Files.exists(log)) {
       return;
     }
-    RaftLogTail.Result unused = RaftLogTail.check(log, settings.maxEntryBytes());
+    var _ = RaftLogTail.check(log, settings.maxEntryBytes());
     if (StoredMembers.newest(log).equals(Set.of(identity.replica()))) {
       Path aside = Files.createTempDirectory(root, "unfinished-copy-");
       for (Path part : List.of(store(), raft())) {

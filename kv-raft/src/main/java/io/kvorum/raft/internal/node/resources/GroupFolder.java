@@ -142,7 +142,7 @@ public record GroupFolder(String name, Path path) {
 
   /** From now on the group does not start with the node; its data stay. Durable on return. */
   public void end() throws IOException {
-    boolean unused = Files.deleteIfExists(path.resolve(FILE));
+    var _ = Files.deleteIfExists(path.resolve(FILE));
     DurableFiles.sync(path);
   }
 

@@ -95,7 +95,7 @@ public record NodeContext(
                 deleteAfter,
                 scheduler));
     ExecutorService answerers = scheduler.pool("kvorum-" + id + "-asked", ANSWERERS);
-    AutoCloseable unused = opened.add(answerers::shutdownNow);
+    AutoCloseable _ = opened.add(answerers::shutdownNow);
     return new NodeContext(
         first,
         memory,

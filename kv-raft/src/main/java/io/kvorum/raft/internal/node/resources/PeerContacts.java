@@ -64,7 +64,7 @@ public final class PeerContacts {
               addressed.history(),
               OptionalLong.empty(),
               List.of(greeting.address()));
-      boolean unused = now.takes().test(call, sender);
+      var _ = now.takes().test(call, sender);
     }
   }
 

@@ -55,7 +55,7 @@ public final class RaftPort {
     this.firstId = settings.id();
     this.calls = new PeerContacts(settings);
     this.releaseHost = settings.node().transport().serve(settings.self().host());
-    AutoCloseable unused = opened.add(releaseHost::run);
+    AutoCloseable _ = opened.add(releaseHost::run);
     this.raft =
         settings
             .node()
@@ -101,7 +101,7 @@ public final class RaftPort {
   /** Adds another group. {@code opened} ends it when a later step of its start fails. */
   public GroupHandle add(NodeContext context, HostedGroup group, Closer opened) throws IOException {
     UUID id = context.group().id();
-    AutoCloseable unused = opened.add(() -> remove(id));
+    AutoCloseable _ = opened.add(() -> remove(id));
     return handle(context, group, members -> opened.add(first.links().inGroup(id, members::known)));
   }
 

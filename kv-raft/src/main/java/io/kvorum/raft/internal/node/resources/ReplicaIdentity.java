@@ -630,7 +630,7 @@ public final class ReplicaIdentity implements AdmissionState {
         Incarnation.parse(properties.getProperty(START));
       }
       ReplicaIdentity read = new ReplicaIdentity(file, properties, Set.of());
-      long unused = read.votesAbove();
+      var _ = read.votesAbove();
       Set<Incarnation> unusedToo = read.beganWith();
       int unusedFounders = read.founders();
       long unusedIndex = read.ownUpTo();

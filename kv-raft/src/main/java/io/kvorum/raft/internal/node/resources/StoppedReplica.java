@@ -61,7 +61,7 @@ public record StoppedReplica(
             .findFirst()
             .orElse(DataDirectory.log(dir, identity.cluster()));
     SortedMap<String, String> members = new TreeMap<>(StoredMembers.readWithLearners(log));
-    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
+    var _ = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
     try (CheckpointableStore store = openStore(dir, environment)) {
       LogPosition applied = store.appliedPosition();
       LogPosition last =

@@ -47,27 +47,27 @@ record Authorization(Identities members, Identities nodes) {
   }
 
   private static boolean hasRight(PeerRequest request, PeerIdentity sender) {
-    if (request instanceof PeerRequest.AskMembers || request instanceof PeerRequest.AskNodeStatus) {
-      return true; // by these a replica learns that it was removed
-    } else if (request instanceof PeerRequest.Clock || request instanceof PeerRequest.FetchBlob) {
-      return sender.may(Right.READ) || sender.may(Right.JOIN); // a newcomer catches up by them
-    } else if (request instanceof PeerRequest.CloseTimestamp) {
-      return sender.may(Right.READ); // it names no time
-    } else if (request instanceof PeerRequest.AddMember add) {
-      return sender.may(Right.ADMIN) || sender.mayJoinAt(add.address());
-    } else if (request instanceof PeerRequest.RemoveMember
-        || request instanceof PeerRequest.Transfer) {
-      return sender.may(Right.ADMIN);
-    } else if (request instanceof PeerRequest.Turn
-        || request instanceof PeerRequest.StoreBlob
-        || request instanceof PeerRequest.HoldsBlobs) {
-      return sender.may(Right.WRITE);
-    } else if (request instanceof PeerRequest.SubmitAll) {
-      return true; // each of its commands is dispatched, and so checked, as a Submit
-    } else if (request instanceof PeerRequest.Submit submit) {
-      return sender.may(Right.READ) && maySubmit(submit.command(), sender);
-    }
-    return request instanceof PeerRequest.Call call && sender.may(rightFor(call.call()));
+    return switch (request) {
+      case PeerRequest.AskMembers _, PeerRequest.AskNodeStatus _ ->
+          // by these a replica learns that it was removed
+          true;
+      case PeerRequest.Clock _, PeerRequest.FetchBlob _ ->
+          // a newcomer catches up by them
+          sender.may(Right.READ) || sender.may(Right.JOIN);
+      case PeerRequest.CloseTimestamp _ ->
+          // it names no time
+          sender.may(Right.READ);
+      case PeerRequest.AddMember add -> sender.may(Right.ADMIN) || sender.mayJoinAt(add.address());
+      case PeerRequest.RemoveMember _, PeerRequest.Transfer _ -> sender.may(Right.ADMIN);
+      case PeerRequest.Turn _, PeerRequest.StoreBlob _, PeerRequest.HoldsBlobs _ ->
+          sender.may(Right.WRITE);
+      case PeerRequest.SubmitAll _ ->
+          // each of its commands is dispatched, and so checked, as a Submit
+          true;
+      case PeerRequest.Submit submit ->
+          sender.may(Right.READ) && maySubmit(submit.command(), sender);
+      default -> request instanceof PeerRequest.Call call && sender.may(rightFor(call.call()));
+    };
   }
 
   private static Right rightFor(CallProto call) {

@@ -143,10 +143,9 @@ public final class FeedCalls implements AutoCloseable {
             if (poll.getAddList().stream().allMatch(this::keep)) {
               feed.add(
                   poll.getAddList().stream()
-                      .map(
-                          one ->
-                              new IdleWatches.Added(
-                                  one.getId(), Protos.range(one.getKeys()), one.getAfterTs()))
+                      .map(one ->
+                          new IdleWatches.Added(
+                              one.getId(), Protos.range(one.getKeys()), one.getAfterTs()))
                       .toList());
             } else {
               close();
@@ -158,12 +157,10 @@ public final class FeedCalls implements AutoCloseable {
     private CompletableFuture<ResultProto> await(ReadProto read, CompletableFuture<Long> end) {
       feed.signal(end);
       CompletableFuture<Long> reached = applied.awaitTimestamp(read.getValue());
-      CompletableFuture<Long> unused =
-          reached.whenComplete(
-              (ts, error) -> {
-                boolean unusedEnd =
-                    error == null ? end.complete(ts) : end.completeExceptionally(error);
-              });
+      CompletableFuture<Long> _ =
+          reached.whenComplete((ts, error) -> {
+            boolean unusedEnd = error == null ? end.complete(ts) : end.completeExceptionally(error);
+          });
       return scheduler
           .completeOnTimeout(end, 0L, waitNanos, TimeUnit.NANOSECONDS)
           .whenComplete((ts, error) -> reached.cancel(false))
@@ -178,11 +175,10 @@ public final class FeedCalls implements AutoCloseable {
       IdleWatches.News news = feed.take();
       ResultProto.Builder result = time().setHandle(handle).setQuietTs(news.quietTo());
       news.woken()
-          .forEach(
-              (id, quietTo) -> {
-                release(id);
-                result.addWoken(Protos.pair(id, quietTo));
-              });
+          .forEach((id, quietTo) -> {
+            release(id);
+            result.addWoken(Protos.pair(id, quietTo));
+          });
       return result.build();
     }
 

@@ -159,12 +159,11 @@ final class OpenForCallers implements AutoCloseable {
   }
 
   private void closeIdle() {
-    items.forEach(
-        (number, item) -> {
-          if (!item.lock.isLocked() && ticker.nanos() - item.usedNanos > IDLE_NANOS) {
-            close(number);
-          }
-        });
+    items.forEach((number, item) -> {
+      if (!item.lock.isLocked() && ticker.nanos() - item.usedNanos > IDLE_NANOS) {
+        close(number);
+      }
+    });
   }
 
   @Override

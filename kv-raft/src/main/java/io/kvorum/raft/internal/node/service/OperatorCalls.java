@@ -85,12 +85,11 @@ public final class OperatorCalls implements AutoCloseable {
     dispatcher.onCall(
         KindCase.CLOSE,
         (call, caller) ->
-            run(
-                () -> {
-                  reads.close(caller, call.getClose());
-                  copies.close(caller, call.getClose());
-                  return ResultProto.newBuilder();
-                }));
+            run(() -> {
+              reads.close(caller, call.getClose());
+              copies.close(caller, call.getClose());
+              return ResultProto.newBuilder();
+            }));
   }
 
   private CompletableFuture<ResultProto> run(Supplier<ResultProto.Builder> work) {

@@ -265,18 +265,17 @@ public final class ReadCalls implements AutoCloseable {
             : Math.min(read.getTimeoutMillis(), MAX_WAIT_MILLIS);
     return scheduler
         .completeOnTimeout(applied.awaitTimestamp(ts), 0L, millis, TimeUnit.MILLISECONDS)
-        .thenApply(
-            reached -> {
-              if (reached < ts && read.getConsistency() == ReadProto.Consistency.APPLIED) {
-                throw new UnavailableException(
-                    "the replica is behind: it has reached timestamp "
-                        + applied.lastCommitTs()
-                        + ", but the read needs "
-                        + ts,
-                    null);
-              }
-              return ts;
-            });
+        .thenApply(reached -> {
+          if (reached < ts && read.getConsistency() == ReadProto.Consistency.APPLIED) {
+            throw new UnavailableException(
+                "the replica is behind: it has reached timestamp "
+                    + applied.lastCommitTs()
+                    + ", but the read needs "
+                    + ts,
+                null);
+          }
+          return ts;
+        });
   }
 
   private static ResultProto.Builder get(StoreReader seen, ReadProto read, long ts) {
@@ -432,7 +431,7 @@ public final class ReadCalls implements AutoCloseable {
 
     @Override
     public void close() {
-      try (AnnouncedKeys unused = leased) {
+      try (var _ = leased) {
         cursor.close();
       }
     }

@@ -127,21 +127,20 @@ public final class DefaultId {
 
   private static void refuse(GroupSettings settings, Predicate<PeerAnswer.Members> isRival) {
     MemberDiscovery.running(settings, MemberDiscovery.addresses(settings))
-        .forEach(
-            (address, seed) -> {
-              if (isRival.test(seed)) {
-                throw new InvalidArgumentException(
-                    settings.dataDir()
-                        + " holds the data of standalone replica "
-                        + settings.self().id()
-                        + ", but replica "
-                        + seed.self()
-                        + " at "
-                        + address
-                        + " is already in a cluster. Only one directory can grow into a cluster,"
-                        + " because data cannot be merged. Keep one data directory, and move"
-                        + " the others away so that their nodes can join");
-              }
-            });
+        .forEach((address, seed) -> {
+          if (isRival.test(seed)) {
+            throw new InvalidArgumentException(
+                settings.dataDir()
+                    + " holds the data of standalone replica "
+                    + settings.self().id()
+                    + ", but replica "
+                    + seed.self()
+                    + " at "
+                    + address
+                    + " is already in a cluster. Only one directory can grow into a cluster,"
+                    + " because data cannot be merged. Keep one data directory, and move"
+                    + " the others away so that their nodes can join");
+          }
+        });
   }
 }

@@ -138,7 +138,7 @@ public final class DeferredFork {
 
   /* The last timestamp of the old history; empty if no fork is due. */
   private OptionalLong lackingFork() throws IOException {
-    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
+    var _ = RaftLogTail.check(log, NodeSettings.MAX_ENTRY_BYTES);
     Optional<LogPosition> members = StoredMembers.position(log);
     try (CheckpointableStore store =
         StoppedReplica.openStore(root, settings.node().environment())) {

@@ -190,8 +190,7 @@ final class Formation {
       } else if (response != null && response.fact(ID).isPresent()) {
         add(empty, address, response.facts());
         if (isUsed) { // see WaitingPort; the next round calls again
-          CompletableFuture<?> unused =
-              links.ask(address, new PeerRequest.TermProbe(settings.self().id()));
+          var _ = links.ask(address, new PeerRequest.TermProbe(settings.self().id()));
         }
       } else if (response != null) {
         others.put(address, "it is starting");
@@ -319,14 +318,12 @@ final class Formation {
     Deadline end = ticker.deadline(Duration.ofMillis(ANSWER_MILLIS));
     return new MemberLookup(peers, ticker, ANSWER_MILLIS)
         .ask(address)
-        .thenCompose(
-            members ->
-                members.refusal().isEmpty()
-                    ? CompletableFuture.completedFuture(new Responses(members, null))
-                    : peers
-                        .call(
-                            address, new PeerRequest.AskNodeStatus(), ticker, end.remainingMillis())
-                        .thenApply(nodeStatus -> new Responses(members, nodeStatus)));
+        .thenCompose(members ->
+            members.refusal().isEmpty()
+                ? CompletableFuture.completedFuture(new Responses(members, null))
+                : peers
+                    .call(address, new PeerRequest.AskNodeStatus(), ticker, end.remainingMillis())
+                    .thenApply(nodeStatus -> new Responses(members, nodeStatus)));
   }
 
   private void called(String by, List<String> addresses) {

@@ -171,7 +171,7 @@ public final class HistoryFork {
     try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
       for (List<Request> requests : entries) {
         last = new LogPosition(term, last.index() + 1);
-        boolean unused = replay.add(new LogReplay.Entry(last, Commands.of(requests)));
+        var _ = replay.add(new LogReplay.Entry(last, Commands.of(requests)));
       }
       replay.finish();
     }

@@ -84,17 +84,16 @@ public final class MemberDiscovery {
   /** Refuses to found a group if one of the seeds is a member of it already. */
   public static void checkNoGroup(GroupSettings settings) {
     running(settings, addresses(settings))
-        .forEach(
-            (address, members) -> {
-              if (isOfGroup(settings, members)) {
-                throw new InvalidArgumentException(
-                    "cluster "
-                        + settings.cluster()
-                        + " exists already, at "
-                        + address
-                        + "; start this replica without init to join it");
-              }
-            });
+        .forEach((address, members) -> {
+          if (isOfGroup(settings, members)) {
+            throw new InvalidArgumentException(
+                "cluster "
+                    + settings.cluster()
+                    + " exists already, at "
+                    + address
+                    + "; start this replica without init to join it");
+          }
+        });
   }
 
   /** The answers of the replicas that run at these addresses, within the request timeout. */

@@ -37,17 +37,16 @@ final class KeysInMessagesTest {
             "8000005a",
             "61".repeat(65),
             '"' + "a".repeat(64) + "...\"")
-        .forEach(
-            (hex, shown) -> {
-              byte[] key = HexFormat.of().parseHex(hex);
-              assertThat(
-                      List.of(
-                          new WriteConflictException(ConflictKind.READ, key),
-                          new KeyLockedException(key),
-                          new LargeValueException(key, 1),
-                          new CodecException("key", key, new IllegalStateException())))
-                  .allSatisfy(error -> assertThat(error).hasMessageContaining(" " + shown));
-            });
+        .forEach((hex, shown) -> {
+          byte[] key = HexFormat.of().parseHex(hex);
+          assertThat(
+                  List.of(
+                      new WriteConflictException(ConflictKind.READ, key),
+                      new KeyLockedException(key),
+                      new LargeValueException(key, 1),
+                      new CodecException("key", key, new IllegalStateException())))
+              .allSatisfy(error -> assertThat(error).hasMessageContaining(" " + shown));
+        });
   }
 
   @Test

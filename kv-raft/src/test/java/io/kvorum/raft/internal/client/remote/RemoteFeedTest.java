@@ -88,18 +88,15 @@ final class RemoteFeedTest {
     Caller over = connection;
     CompletableFuture<PeerAnswer> end = new CompletableFuture<>();
     Runnable disown = over.own(() -> end.completeExceptionally(new KvException("connection lost")));
-    requests.add(
-        () ->
-            scheduler.watch(
-                over.answer(new Addressed(null, null, new PeerRequest.Call(call)))
-                    .exceptionally(PeerAnswer.Refused::of)
-                    .thenAccept(
-                        answer ->
-                            answers.add(
-                                () -> {
-                                  disown.run();
-                                  end.complete(answer);
-                                }))));
+    requests.add(() ->
+        scheduler.watch(
+            over.answer(new Addressed(null, null, new PeerRequest.Call(call)))
+                .exceptionally(PeerAnswer.Refused::of)
+                .thenAccept(answer ->
+                    answers.add(() -> {
+                      disown.run();
+                      end.complete(answer);
+                    }))));
     return end;
   }
 
@@ -330,14 +327,13 @@ final class RemoteFeedTest {
       if (isSettled) {
         pass(1);
       }
-      waits.forEach(
-          (name, one) -> {
-            Long commit = firstCommit.get(name);
-            if (commit != null) {
-              assertThat(one.quietTo().getAsLong()).isLessThan(commit);
-              assertThat(one.woken().isDone() || !isSettled).isTrue();
-            }
-          });
+      waits.forEach((name, one) -> {
+        Long commit = firstCommit.get(name);
+        if (commit != null) {
+          assertThat(one.quietTo().getAsLong()).isLessThan(commit);
+          assertThat(one.woken().isDone() || !isSettled).isTrue();
+        }
+      });
     }
     assertThat(woken).isGreaterThan(500);
   }

@@ -66,15 +66,14 @@ final class LostPendingWriteTest {
     Runnable lose = showWrite();
     List<byte[]> seen = new ArrayList<>();
     byte[] result =
-        kv.transact(
-            tx -> {
-              byte[] value = read.apply(tx);
-              seen.add(value);
-              lose.run();
-              tx.onCommit(commit -> assertThat(value).isEqualTo(STORED));
-              Object unused = rest.apply(tx);
-              return value;
-            });
+        kv.transact(tx -> {
+          byte[] value = read.apply(tx);
+          seen.add(value);
+          lose.run();
+          tx.onCommit(commit -> assertThat(value).isEqualTo(STORED));
+          var _ = rest.apply(tx);
+          return value;
+        });
     assertThat(seen).containsExactly(LOST, STORED);
     return result;
   }

@@ -44,15 +44,14 @@ final class RunOnPendingTest {
       store.putAt(bytes(key), bytes("old"), 5, 0);
     }
     pending.add(
-        submit(
-            tx -> {
-              tx.put(COUNTER, number(1), 99);
-              tx.put(bytes("a2"), bytes("new"));
-              tx.delete(bytes("deleted"));
-              tx.put(bytes("large"), new byte[20_000]);
-              tx.put(bytes("brief"), bytes("new"), Duration.ofSeconds(1));
-              tx.update(Update.add(bytes("added"), 1));
-            }));
+        submit(tx -> {
+          tx.put(COUNTER, number(1), 99);
+          tx.put(bytes("a2"), bytes("new"));
+          tx.delete(bytes("deleted"));
+          tx.put(bytes("large"), new byte[20_000]);
+          tx.put(bytes("brief"), bytes("new"), Duration.ofSeconds(1));
+          tx.update(Update.add(bytes("added"), 1));
+        }));
   }
 
   @AfterEach
@@ -161,11 +160,10 @@ final class RunOnPendingTest {
     store.putAt(bytes("stored number"), number(40), 5, 0);
     for (int i = 0; i < 2; i++) {
       pending.add(
-          submit(
-              tx -> {
-                tx.update(Update.add(bytes("added"), 2));
-                tx.update(Update.add(bytes("stored number"), 1));
-              }));
+          submit(tx -> {
+            tx.update(Update.add(bytes("added"), 2));
+            tx.update(Update.add(bytes("stored number"), 1));
+          }));
     }
     OpenTransaction run = open();
     run.put(bytes("a2"), bytes("mine"));

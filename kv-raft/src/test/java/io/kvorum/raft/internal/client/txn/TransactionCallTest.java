@@ -52,7 +52,7 @@ final class TransactionCallTest {
           new TransactionCall<>(
               new ClosesAtSecondCommit(new GroupBackend(router.group(), Runnable::run)),
               tx -> {
-                byte[] unused = tx.get(KEY);
+                var _ = tx.get(KEY);
                 if (runs.incrementAndGet() == 1) { // a conflict, so the second run has a turn
                   node.kv().put(KEY, KEY);
                 }
@@ -91,7 +91,7 @@ final class TransactionCallTest {
       AtomicInteger runs = new AtomicInteger();
       Function<Transaction, Boolean> losesOnce =
           tx -> {
-            byte[] unused = tx.get(hot);
+            var _ = tx.get(hot);
             if (runs.incrementAndGet() > 1) {
               return outlast(tx);
             }
@@ -122,19 +122,17 @@ final class TransactionCallTest {
       CompletableFuture<Boolean> call =
           node.kv()
               .withTimeout(Duration.ofMinutes(5))
-              .transactAsync(
-                  tx -> {
-                    tx.put(KEY, new byte[100_000]);
-                    Mutation write = ((OpenTransaction) tx).request().mutations().get(0);
-                    return values.add(new WeakReference<>(((Mutation.Put) write).value()));
-                  });
+              .transactAsync(tx -> {
+                tx.put(KEY, new byte[100_000]);
+                Mutation write = ((OpenTransaction) tx).request().mutations().get(0);
+                return values.add(new WeakReference<>(((Mutation.Put) write).value()));
+              });
 
       await()
-          .until(
-              () -> {
-                System.gc();
-                return !values.isEmpty() && values.get(0).refersTo(null);
-              });
+          .until(() -> {
+            System.gc();
+            return !values.isEmpty() && values.get(0).refersTo(null);
+          });
       assertThat(call).isNotDone();
       ahead.forEach(Turns.Turn::leave);
       assertThat(call.join()).isTrue();

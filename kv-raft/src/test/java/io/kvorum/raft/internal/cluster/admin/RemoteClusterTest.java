@@ -74,7 +74,7 @@ class RemoteClusterTest {
       }
       Commit commit = remote.write(puts);
       assertThat(node.store().lastCommitTs()).isEqualTo(commit.timestamp());
-      Commit unused = node.kv().putStream(LARGE, new ByteArrayInputStream(new byte[3_000_000]));
+      var _ = node.kv().putStream(LARGE, new ByteArrayInputStream(new byte[3_000_000]));
       assertThat(remote.get(key("k1000"))).hasSize(50_000);
       assertThat(remote.get(key("k"))).isNull();
 
@@ -97,11 +97,10 @@ class RemoteClusterTest {
       CheckpointExport.Source copy = replica.checkpoint();
       copy.close();
       await()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> copy.open("store/CURRENT").read())
-                      .isInstanceOf(InvalidArgumentException.class)
-                      .hasMessageContaining("is not open"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> copy.open("store/CURRENT").read())
+                  .isInstanceOf(InvalidArgumentException.class)
+                  .hasMessageContaining("is not open"));
     }
   }
 
@@ -156,16 +155,15 @@ class RemoteClusterTest {
             StoreFailedException.class,
             Refusal.OUTCOME_UNKNOWN,
             OutcomeUnknownException.class)
-        .forEach(
-            (refusal, type) -> {
-              CompletableFuture<PeerAnswer> answer =
-                  CompletableFuture.completedFuture(new PeerAnswer.Refused(refusal, "why"));
-              assertThatThrownBy(
-                      CallEffect.CHANGES.call(
-                              (peer, request) -> answer, "there", CallProto.getDefaultInstance())
-                          ::join)
-                  .hasCauseInstanceOf(type);
-            });
+        .forEach((refusal, type) -> {
+          CompletableFuture<PeerAnswer> answer =
+              CompletableFuture.completedFuture(new PeerAnswer.Refused(refusal, "why"));
+          assertThatThrownBy(
+                  CallEffect.CHANGES.call(
+                          (peer, request) -> answer, "there", CallProto.getDefaultInstance())
+                      ::join)
+              .hasCauseInstanceOf(type);
+        });
   }
 
   private static RemoteCluster connect(String address) {

@@ -143,14 +143,12 @@ final class RoundTripsTest {
 
   private Server relay(String address, PeerLinks links) throws IOException {
     RpcServer relay =
-        RpcServer.of(
-            (addressed, sender) -> {
-              if (addressed.request() instanceof PeerRequest.Call call
-                  && !call.call().hasReport()) {
-                calls.add(call.call().getKindCase());
-              }
-              return links.ask(address, addressed.request());
-            });
+        RpcServer.of((addressed, sender) -> {
+          if (addressed.request() instanceof PeerRequest.Call call && !call.call().hasReport()) {
+            calls.add(call.call().getKindCase());
+          }
+          return links.ask(address, addressed.request());
+        });
     return relay
         .addTo(
             NettyServerBuilder.forAddress(

@@ -83,10 +83,9 @@ final class PlacementPlanTest {
       cluster.settle();
       assertThat(cluster.all())
           .as("seed %s", SEED + seed)
-          .allMatch(
-              group ->
-                  group.voters.size() == REPLICAS
-                      && group.voters.stream().allMatch(id -> cluster.node(id).takesReplicas()));
+          .allMatch(group ->
+              group.voters.size() == REPLICAS
+                  && group.voters.stream().allMatch(id -> cluster.node(id).takesReplicas()));
     }
   }
 

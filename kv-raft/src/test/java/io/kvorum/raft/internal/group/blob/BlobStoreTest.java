@@ -64,7 +64,7 @@ final class BlobStoreTest {
   void whatACrashLeftOfAnUnfinishedPartGoesAtTheNextStart() throws IOException {
     Blob blob = store(open(), content(1, 1000));
     Files.write(blobs().resolve(blob.sha256() + ".7.tmp"), new byte[10]);
-    BlobStore unused = open();
+    var _ = open();
     assertThat(files()).containsExactly(blob.sha256());
   }
 
@@ -74,7 +74,7 @@ final class BlobStoreTest {
     Blob old = store(store, content(1, 1000));
     Blob again = store(store, content(2, 1000));
     store.beginRound();
-    Blob unused = store(store, content(2, 1000));
+    var _ = store(store, content(2, 1000));
     Blob added = store(store, content(3, 1000));
 
     assertThat(store.find(hash -> true))
@@ -102,11 +102,10 @@ final class BlobStoreTest {
         List<Callable<Blob>> calls = new ArrayList<>();
         calls.add(() -> store(store, content));
         calls.add(() -> store(store, content));
-        calls.add(
-            () -> {
-              boolean unused = store.delete(blob.sha256());
-              return blob;
-            });
+        calls.add(() -> {
+          var _ = store.delete(blob.sha256());
+          return blob;
+        });
         for (Future<Blob> end : threads.invokeAll(calls)) {
           assertThat(end.get()).isEqualTo(blob);
         }

@@ -28,10 +28,9 @@ final class ScrubberTest {
 
   @Test
   void aGroupThatHasStoppedHoldsUpNoOther() {
-    scrubber.add(
-        () -> {
-          throw new IllegalStateException("closed");
-        });
+    scrubber.add(() -> {
+      throw new IllegalStateException("closed");
+    });
     scrubber.add(() -> List.of(file("a")));
 
     for (int i = 0; i < 4; i++) {

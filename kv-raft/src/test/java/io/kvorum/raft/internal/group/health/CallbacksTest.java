@@ -125,7 +125,7 @@ class CallbacksTest {
               public void leaderChanged(Optional<String> now) {
                 super.leaderChanged(now);
                 held.countDown();
-                boolean unused = awaitUninterruptibly(release);
+                var _ = awaitUninterruptibly(release);
               }
             });
     lead("n1");

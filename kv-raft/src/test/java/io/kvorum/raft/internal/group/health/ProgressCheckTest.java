@@ -34,7 +34,7 @@ final class ProgressCheckTest implements ProgressCheck.Group {
 
   @BeforeEach
   void start() {
-    var unused = scheduler.watchdog();
+    var _ = scheduler.watchdog();
     check.start();
   }
 

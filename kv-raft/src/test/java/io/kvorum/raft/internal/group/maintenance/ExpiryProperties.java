@@ -125,7 +125,7 @@ final class ExpiryProperties {
     private void apply(Request request) {
       LogPosition position = new LogPosition(1, ++index);
       try (RaftBatch batch = store.openRaftBatch()) {
-        List<?> unused =
+        var _ =
             new Interpreter(batch)
                 .interpret(position, new Command(LogTime.ofMillis(millis), List.of(request)));
         batch.commit(position);

@@ -94,7 +94,7 @@ final class OutageGateTest {
       election.commit(new LogPosition(++term, ++index));
     }
 
-    CompletableFuture<Reply> unused = propose(new Request.Clock(0));
+    var _ = propose(new Request.Clock(0));
     assertThat(propose(new Request.Clock(0))).isCompleted();
 
     int rival = 10;

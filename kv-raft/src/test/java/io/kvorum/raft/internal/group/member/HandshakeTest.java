@@ -60,7 +60,7 @@ class HandshakeTest {
   /** Its own log may still name the old address, so a majority could miss each other for ever. */
   @Test
   void oneThatHadMovedBeforeItWasMetIsFollowed() throws IOException {
-    PeerAnswer unused = started().answer(greeting("n2", 1, "host:2", "n1", "n2", "n3"));
+    var _ = started().answer(greeting("n2", 1, "host:2", "n1", "n2", "n3"));
     assertThat(moved).isEqualTo(Map.of("n2", "host:2"));
   }
 

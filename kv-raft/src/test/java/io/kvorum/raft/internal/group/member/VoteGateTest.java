@@ -313,7 +313,7 @@ final class VoteGateTest {
   private void append(LogEntryProto.Builder first) throws IOException {
     assertThat(gate.follows("n2", TERM, Stream::empty)).isTrue();
     assertThat(gate.term()).isEqualTo(TERM);
-    var unused =
+    var _ =
         server.appendEntries(
             AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(header("n2", "n1"))
@@ -336,10 +336,9 @@ final class VoteGateTest {
 
   private VoteGate gate(Duration timeout) throws IOException {
     RatisGroup group = new RatisGroup(server, GROUP, null, new Followers());
-    group.started(
-        failure -> {
-          throw new AssertionError(failure);
-        });
+    group.started(failure -> {
+      throw new AssertionError(failure);
+    });
     return new VoteGate(group.voter(), eligibility, clock.scheduler(), timeout);
   }
 
@@ -375,7 +374,7 @@ final class VoteGateTest {
   /* Has n1 ask a peer for its vote in the next term. Returns the header that the peer gets. */
   private RaftVoter.VoteRequest ask(String peer, long termOfAnswer) throws IOException {
     List<RaftVoter.VoteRequest> sent = new ArrayList<>();
-    var unused =
+    var _ =
         gate.ask(
             SenderFields.read(
                 vote("n1", TERM + 1, 0).toBuilder().setServerRequest(header("n1", peer)).build()),

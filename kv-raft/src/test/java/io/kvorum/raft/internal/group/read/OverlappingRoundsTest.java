@@ -43,13 +43,12 @@ class OverlappingRoundsTest {
       waits.add(
           rounds
               .ask()
-              .thenApply(
-                  began -> {
-                    assertThat(began)
-                        .as("a round that began before its question")
-                        .isGreaterThanOrEqualTo(asked);
-                    return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - asked);
-                  }));
+              .thenApply(began -> {
+                assertThat(began)
+                    .as("a round that began before its question")
+                    .isGreaterThanOrEqualTo(asked);
+                return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - asked);
+              }));
       clock.advance(Duration.ofMillis(1));
     }
     clock.advance(TRIP.multipliedBy(2));

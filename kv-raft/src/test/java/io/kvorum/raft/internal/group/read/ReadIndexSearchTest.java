@@ -21,7 +21,7 @@ import net.jqwik.api.constraints.Size;
 class ReadIndexSearchTest {
 
   /* How an attempt ends. */
-  private enum End {
+  enum End {
     FAILS,
     FAILS_LATER
   }

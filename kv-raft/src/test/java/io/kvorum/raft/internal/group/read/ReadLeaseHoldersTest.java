@@ -132,7 +132,7 @@ final class ReadLeaseHoldersTest {
       confirmAfter(pauseMillis);
       for (int millis = 0; millis < runMillis; millis += 10) {
         confirmAfter(10);
-        var unused = take("1");
+        var _ = take("1");
       }
     }
     assertThat(take("1").lapses()).isEqualTo(1);

@@ -83,7 +83,7 @@ class SharedRoundsTest {
             scheduler,
             () -> {
               if (left.getAndDecrement() > 0) {
-                CompletableFuture<Integer> unused = requireNonNull(self.get()).ask();
+                var _ = requireNonNull(self.get()).ask();
               }
               return CompletableFuture.completedFuture(1);
             });

@@ -154,7 +154,7 @@ final class TurnsTest {
 
   @Test
   void aBodyThatHangsIsPassedHereAndElsewhere() {
-    Turn unused = join(one, "a", STARVING);
+    var _ = join(one, "a", STARVING);
     Turn here = join(one, "a", LOST_ONCE);
     Turn elsewhere = join(two, "a", STARVING);
 
@@ -182,13 +182,13 @@ final class TurnsTest {
           return () -> {};
         };
     for (int number = 1; number <= 20; number++) {
-      var unused = leader.answer(new PeerRequest.Turn(Step.TAKE, number, keys("a"), 9, 0), client);
+      var _ = leader.answer(new PeerRequest.Turn(Step.TAKE, number, keys("a"), 9, 0), client);
     }
     releases.forEach(Runnable::run);
     assertThat(leaderKeepsOut(1, "a")).isFalse();
 
     for (int number = 1; number <= 20; number++) {
-      var unused = ask(new PeerRequest.Turn(Step.TAKE, number, keys("a"), 9, 0));
+      var _ = ask(new PeerRequest.Turn(Step.TAKE, number, keys("a"), 9, 0));
     }
     clock.advance(Duration.ofNanos(Claims.TIMEOUT_NANOS));
     assertThat(leaderKeepsOut(1, "a")).isFalse();
@@ -200,7 +200,7 @@ final class TurnsTest {
     Turn first = join(one, "a", LOST_ONCE);
     for (int seconds : new int[] {10, 10, 10, 10, 9, 9, 10}) {
       Turn turn = join(one, "a", LOST_ONCE, seconds);
-      var unused = turn.reached().thenRun(() -> order.add(seconds)).thenRun(turn::leave);
+      var _ = turn.reached().thenRun(() -> order.add(seconds)).thenRun(turn::leave);
     }
     first.leave();
     assertThat(order).containsExactly(10, 9, 10, 9, 10, 10, 10);
@@ -217,7 +217,7 @@ final class TurnsTest {
 
   @Test
   void aLineThatStandsStillIsLeftAfterHalfOfTheTime() {
-    Turn unused = join(one, "a", LOST_ONCE);
+    var _ = join(one, "a", LOST_ONCE);
     Turn hasty = join(one, "a", LOST_ONCE, 1);
     clock.advance(Duration.ofMillis(499));
     assertThat(hasty.reached()).isNotDone();
@@ -242,7 +242,7 @@ final class TurnsTest {
 
   @Test
   void aStopLetsAllCallersGoOn() {
-    Turn unused = join(one, "a", LOST_ONCE);
+    var _ = join(one, "a", LOST_ONCE);
     Turn waiting = join(one, "a", LOST_ONCE);
     one.stop();
     assertThat(waiting.reached()).isDone();

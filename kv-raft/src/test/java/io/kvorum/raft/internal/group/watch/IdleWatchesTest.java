@@ -84,7 +84,7 @@ final class IdleWatchesTest {
 
   @Test
   void aWatchThatTheWalkHasPassedReadsForItself() {
-    CompletableFuture<Long> unused = rests(atEnd("a/"));
+    var _ = rests(atEnd("a/"));
     IdleWatches.Reader late = atEnd("b/");
     long put = store.put("b/1", "v");
     walk();
@@ -95,7 +95,7 @@ final class IdleWatchesTest {
   @Test
   void theWatermarkDoesNotCutOffAnIdleWatch() {
     IdleWatches.Reader reader = atEnd("a/");
-    CompletableFuture<Long> unused = rests(reader);
+    var _ = rests(reader);
     long passed = store.put("b", "v");
     walk();
     store.apply(new Request.Watermark(passed), new Request.Clock(0));

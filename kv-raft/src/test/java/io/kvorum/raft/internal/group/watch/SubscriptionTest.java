@@ -477,10 +477,9 @@ final class SubscriptionTest {
     assertThat(subscriber.events).hasSize(1);
     assertThat(ended).hasValue(1);
     TestSubscriber atOnce =
-        new TestSubscriber(
-            one -> {
-              throw new StackOverflowError();
-            });
+        new TestSubscriber(one -> {
+          throw new StackOverflowError();
+        });
     subscribe(KeyRange.all(), 0, atOnce);
     turn();
     assertThat(ended).hasValue(2);

@@ -56,41 +56,38 @@ final class TestSubscriber implements Flow.Subscriber<CommitEvent> {
 
   @Override
   public void onSubscribe(Flow.Subscription one) {
-    signal(
-        () -> {
-          if (subscription != null) {
-            breaches.add("onSubscribe twice");
-          }
-          subscription = one;
-          atOnce.accept(this);
-        });
+    signal(() -> {
+      if (subscription != null) {
+        breaches.add("onSubscribe twice");
+      }
+      subscription = one;
+      atOnce.accept(this);
+    });
   }
 
   @Override
   public void onNext(CommitEvent event) {
-    signal(
-        () -> {
-          if (subscription == null || error != null) {
-            breaches.add("onNext before onSubscribe, or after an error");
-          }
-          if (events.size() >= asked.get()) {
-            breaches.add("more than the " + asked + " that were asked for");
-          }
-          events.add(event);
-          onEvent.accept(event);
-        });
+    signal(() -> {
+      if (subscription == null || error != null) {
+        breaches.add("onNext before onSubscribe, or after an error");
+      }
+      if (events.size() >= asked.get()) {
+        breaches.add("more than the " + asked + " that were asked for");
+      }
+      events.add(event);
+      onEvent.accept(event);
+    });
   }
 
   @Override
   public void onError(Throwable why) {
-    signal(
-        () -> {
-          if (subscription == null || error != null) {
-            breaches.add("onError before onSubscribe, or twice");
-          }
-          error = why;
-          onError.accept(why);
-        });
+    signal(() -> {
+      if (subscription == null || error != null) {
+        breaches.add("onError before onSubscribe, or twice");
+      }
+      error = why;
+      onError.accept(why);
+    });
   }
 
   @Override

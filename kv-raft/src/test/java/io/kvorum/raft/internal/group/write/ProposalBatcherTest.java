@@ -77,7 +77,7 @@ class ProposalBatcherTest {
         new ProposalBatcher(
             gate -> {
               proposedOnLoop.complete(Scheduler.isOnEventLoop());
-              boolean unused = room.join();
+              var _ = room.join();
               return log;
             },
             scheduler,
@@ -91,7 +91,7 @@ class ProposalBatcherTest {
     } finally {
       room.complete(true);
       scheduler.close();
-      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 

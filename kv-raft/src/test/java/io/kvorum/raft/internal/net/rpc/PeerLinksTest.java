@@ -165,7 +165,7 @@ class PeerLinksTest {
 
   private boolean isTakenByTheNetwork(PeerRequest request) throws Exception {
     CompletableFuture<Boolean> isOnLoop = new CompletableFuture<>();
-    var unused =
+    var _ =
         Objects.requireNonNull(links)
             .ask("b", request)
             .thenRun(() -> isOnLoop.complete(ThreadExecutorMap.currentExecutor() != null));
@@ -176,11 +176,10 @@ class PeerLinksTest {
   @Test
   void theNetworksThreadsHandleAReadAndItsAnswerButNoCursorAndNoWrite() throws Exception {
     Queue<Boolean> handledOnLoop = new ConcurrentLinkedQueue<>();
-    serve(
-        request -> {
-          handledOnLoop.add(Scheduler.isOnEventLoop());
-          return later(request);
-        });
+    serve(request -> {
+      handledOnLoop.add(Scheduler.isOnEventLoop());
+      return later(request);
+    });
     links(Duration.ofSeconds(30));
     CallProto get = CallProto.newBuilder().setGet(ReadProto.getDefaultInstance()).build();
     CallProto cursor = CallProto.newBuilder().setScan(ReadProto.newBuilder().setPin(true)).build();
@@ -202,13 +201,12 @@ class PeerLinksTest {
   @Test
   void aProbeDoesNotWaitForAWriteThatIsHeldUp() throws Exception {
     CountDownLatch held = new CountDownLatch(1);
-    serve(
-        request -> {
-          if (request instanceof PeerRequest.Submit) {
-            awaitUninterrupted(held);
-          }
-          return atOnce(request);
-        });
+    serve(request -> {
+      if (request instanceof PeerRequest.Submit) {
+        awaitUninterrupted(held);
+      }
+      return atOnce(request);
+    });
     PeerLinks all = links(Duration.ofSeconds(30));
     CompletableFuture<PeerAnswer> write =
         all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5, false, "", 0));
@@ -287,11 +285,10 @@ class PeerLinksTest {
     stop();
     await().until(() -> all.unreachable().containsKey("b")); // noticed without a request
     AtomicInteger carriedOut = new AtomicInteger();
-    serve(
-        request -> {
-          carriedOut.incrementAndGet();
-          return atOnce(request);
-        });
+    serve(request -> {
+      carriedOut.incrementAndGet();
+      return atOnce(request);
+    });
     int answered = 0;
     while (answered == 0) {
       try {
@@ -341,14 +338,13 @@ class PeerLinksTest {
   @Test
   void aPeerThatAnswersProbesMayTakeItsTime() throws Exception {
     AtomicInteger probes = new AtomicInteger();
-    serve(
-        request -> {
-          if (request.equals(PROBE)) {
-            probes.incrementAndGet();
-            return atOnce(request);
-          }
-          return later(request);
-        });
+    serve(request -> {
+      if (request.equals(PROBE)) {
+        probes.incrementAndGet();
+        return atOnce(request);
+      }
+      return later(request);
+    });
     PeerLinks all = links(Duration.ofSeconds(30));
     untilAnswered(all);
     probes.set(0);
@@ -476,11 +472,10 @@ class PeerLinksTest {
   private void untilAnswered(PeerLinks all) {
     await()
         .ignoreExceptions()
-        .until(
-            () -> {
-              clock.advance(PAUSE);
-              return get(all.ask("b", PROBE)).equals(new PeerAnswer.Term(7, 8));
-            });
+        .until(() -> {
+          clock.advance(PAUSE);
+          return get(all.ask("b", PROBE)).equals(new PeerAnswer.Term(7, 8));
+        });
   }
 
   private interface Answering {

@@ -56,12 +56,11 @@ class NewConnectionTest {
       }
       first.close();
       await()
-          .until(
-              () -> {
-                try (Socket next = connect()) {
-                  return isAnswered(next);
-                }
-              });
+          .until(() -> {
+            try (Socket next = connect()) {
+              return isAnswered(next);
+            }
+          });
     }
   }
 
@@ -106,7 +105,7 @@ class NewConnectionTest {
   /* Reads what is on the way. */
   private static boolean isClosed(Socket socket) throws IOException {
     try {
-      byte[] unused = socket.getInputStream().readAllBytes();
+      var _ = socket.getInputStream().readAllBytes();
       return true;
     } catch (SocketException e) {
       return true; // reset

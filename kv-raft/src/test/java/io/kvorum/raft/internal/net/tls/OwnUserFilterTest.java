@@ -102,7 +102,7 @@ class OwnUserFilterTest {
             throw new UnsupportedOperationException();
           }
         };
-    var unused =
+    var _ =
         filter.interceptCall(
             call,
             new Metadata(),

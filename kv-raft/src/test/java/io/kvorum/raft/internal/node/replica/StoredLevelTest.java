@@ -39,7 +39,7 @@ class StoredLevelTest {
       assertThat(level.getAsInt()).isEqualTo(3);
       assertThat(loop.submit(level::getAsInt).get(20, TimeUnit.SECONDS)).isEqualTo(3);
     } finally {
-      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 }

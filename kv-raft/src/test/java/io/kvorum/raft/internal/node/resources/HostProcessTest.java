@@ -30,7 +30,7 @@ class HostProcessTest {
 
   @AfterEach
   void clearFlag() {
-    boolean unused = Thread.interrupted();
+    var _ = Thread.interrupted();
   }
 
   /**
@@ -85,14 +85,13 @@ class HostProcessTest {
   void aCallbackMayCloseItsNode() throws Exception {
     KvNode node = KvNode.open(dir);
     CountDownLatch returned = new CountDownLatch(1);
-    var unused =
+    var _ =
         node.kv()
             .putAsync(KEY, KEY)
-            .thenRun(
-                () -> {
-                  node.close();
-                  returned.countDown();
-                });
+            .thenRun(() -> {
+              node.close();
+              returned.countDown();
+            });
     assertThat(returned.await(30, TimeUnit.SECONDS)).isTrue();
     node.close();
     KvNode.open(dir).close();

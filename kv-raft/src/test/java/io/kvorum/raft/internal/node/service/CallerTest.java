@@ -36,11 +36,10 @@ final class CallerTest {
   private final Queue<Runnable> threads = new ArrayDeque<>();
   private final List<CompletableFuture<PeerAnswer>> open = new ArrayList<>();
   private final Callers callers =
-      new Callers(
-          (request, caller) -> {
-            open.add(new CompletableFuture<>());
-            return open.get(open.size() - 1);
-          });
+      new Callers((request, caller) -> {
+        open.add(new CompletableFuture<>());
+        return open.get(open.size() - 1);
+      });
   private final Caller paused = callers.accept(PeerIdentity.TRUSTED);
   private final Caller other = callers.accept(PeerIdentity.TRUSTED);
   private int reads;

@@ -111,7 +111,7 @@ class FormationTest {
     String low = address();
     String high = address();
     String third = address();
-    var unused = threads.submit(() -> form(instance("b", high, high + "," + third)));
+    var _ = threads.submit(() -> form(instance("b", high, high + "," + third)));
     assertThatThrownBy(
             () -> form(instance("a", low, low + "," + high).startTimeout(Duration.ofSeconds(5))))
         .isInstanceOf(UnavailableException.class);
@@ -127,10 +127,9 @@ class FormationTest {
     KvNode.Builder alone = instance("a", "127.0.0.1:" + port, "localhost:" + port);
     await()
         .atMost(PATIENCE) // a busy machine may miss its own answer
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> form(alone.startTimeout(Duration.ofMillis(1))))
-                    .hasMessageContaining("needs 3 instances"));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> form(alone.startTimeout(Duration.ofMillis(1))))
+                .hasMessageContaining("needs 3 instances"));
   }
 
   @Test
@@ -158,7 +157,7 @@ class FormationTest {
     String own = address();
     String seed = address();
     String absent = address();
-    var unused = threads.submit(() -> form(instance("a", seed, absent)));
+    var _ = threads.submit(() -> form(instance("a", seed, absent)));
     assertThatThrownBy(() -> form(instance("a", own, seed)))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("an id of its own");
@@ -171,7 +170,7 @@ class FormationTest {
   void aNodeWithAHostNameWaitsForItsPredecessorToStop() throws IOException {
     String old = address();
     String absent = address();
-    var unused = threads.submit(() -> form(instance("a", old, absent)));
+    var _ = threads.submit(() -> form(instance("a", old, absent)));
     assertThatThrownBy(() -> form(instance("a", address(), old))).hasMessageContaining("its own");
     GroupSettings named = BuiltSettings.of(instance("a", "pod.test:7101", old).bind(address()));
     AtomicInteger rounds = new AtomicInteger();

@@ -138,11 +138,10 @@ final class EtcdTarget implements Target {
         .Then(gets)
         .commit()
         .thenCompose(found -> replace(keys, found, value))
-        .thenCompose(
-            done ->
-                done.isSucceeded()
-                    ? CompletableFuture.completedFuture(done)
-                    : tryToReplace(keys, value));
+        .thenCompose(done ->
+            done.isSucceeded()
+                ? CompletableFuture.completedFuture(done)
+                : tryToReplace(keys, value));
   }
 
   private CompletableFuture<TxnResponse> replace(
@@ -181,11 +180,10 @@ final class EtcdTarget implements Target {
         .Then(Op.put(key, text(Long.toString(number + 1)), PutOption.DEFAULT))
         .Else(Op.get(key, GetOption.DEFAULT))
         .commit()
-        .thenCompose(
-            done ->
-                done.isSucceeded()
-                    ? CompletableFuture.completedFuture(done)
-                    : increase(key, done.getGetResponses().get(0).getKvs()));
+        .thenCompose(done ->
+            done.isSucceeded()
+                ? CompletableFuture.completedFuture(done)
+                : increase(key, done.getGetResponses().get(0).getKvs()));
   }
 
   @Override
@@ -195,13 +193,12 @@ final class EtcdTarget implements Target {
         free == null
             ? client.getLeaseClient().grant(LEASE_SECONDS).thenApply(LeaseGrantResponse::getID)
             : CompletableFuture.completedFuture(free);
-    return lease.thenCompose(
-        id ->
-            client
-                .getLockClient()
-                .lock(text(name), id)
-                .thenCompose(held -> client.getLockClient().unlock(held.getKey()))
-                .thenRun(() -> freeLeases.add(id)));
+    return lease.thenCompose(id ->
+        client
+            .getLockClient()
+            .lock(text(name), id)
+            .thenCompose(held -> client.getLockClient().unlock(held.getKey()))
+            .thenRun(() -> freeLeases.add(id)));
   }
 
   private static ByteSequence text(String text) {

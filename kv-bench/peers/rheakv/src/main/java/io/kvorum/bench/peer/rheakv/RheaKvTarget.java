@@ -80,12 +80,11 @@ final class RheaKvTarget implements Target {
   public CompletableFuture<?> compareAndSet(List<byte[]> keys, byte[] value) {
     return store
         .multiGet(keys)
-        .thenCompose(
-            found ->
-                store.compareAndPutAll(
-                    keys.stream()
-                        .map(key -> new CASEntry(key, found.get(ByteArray.wrap(key)), value))
-                        .toList()))
+        .thenCompose(found ->
+            store.compareAndPutAll(
+                keys.stream()
+                    .map(key -> new CASEntry(key, found.get(ByteArray.wrap(key)), value))
+                    .toList()))
         .thenCompose(
             ok -> ok ? CompletableFuture.completedFuture(null) : compareAndSet(keys, value));
   }

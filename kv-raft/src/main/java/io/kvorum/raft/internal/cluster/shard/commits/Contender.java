@@ -81,11 +81,10 @@ public final class Contender implements Committer<DistributedTransaction> {
   /* A part that has read nothing needs no check of versions, unless the body was told its timestamp. */
   private GroupWrites.Submitted inTwoPhases(
       DistributedTransaction run, Map<Shard, TransactionRequest> parts, Deadline deadline) {
-    parts.replaceAll(
-        (shard, part) ->
-            part.readsNothing() && run.snapshots().ofAll() == 0
-                ? part.startingAt(TransactionRequest.BLIND)
-                : part);
+    parts.replaceAll((shard, part) ->
+        part.readsNothing() && run.snapshots().ofAll() == 0
+            ? part.startingAt(TransactionRequest.BLIND)
+            : part);
     TwoPhaseCommit commit =
         new TwoPhaseCommit(
             parts,
@@ -108,19 +107,16 @@ public final class Contender implements Committer<DistributedTransaction> {
         submitted.giveUp(),
         submitted
             .commit()
-            .thenApply(
-                commit -> {
-                  groups.forEach(shard -> priority.committedIn(shard.writes().arbiter()));
-                  return commit;
-                })
-            .exceptionallyCompose(
-                error ->
-                    WrongShardException.isReasonOf(error)
-                        ? NewerRoutes.find(shards, shards.table(), 0, submitted.deadline())
-                            .thenCompose(
-                                table ->
-                                    CompletableFuture.failedFuture(WriteResults.startTooOld(0)))
-                        : CompletableFuture.failedFuture(error)));
+            .thenApply(commit -> {
+              groups.forEach(shard -> priority.committedIn(shard.writes().arbiter()));
+              return commit;
+            })
+            .exceptionallyCompose(error ->
+                WrongShardException.isReasonOf(error)
+                    ? NewerRoutes.find(shards, shards.table(), 0, submitted.deadline())
+                        .thenCompose(
+                            table -> CompletableFuture.failedFuture(WriteResults.startTooOld(0)))
+                    : CompletableFuture.failedFuture(error)));
   }
 
   @Override

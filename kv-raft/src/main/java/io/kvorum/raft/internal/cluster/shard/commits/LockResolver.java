@@ -55,14 +55,12 @@ public final class LockResolver {
    */
   public CompletableFuture<Long> settle(GroupClient group, TransactionId id, Deadline deadline) {
     return group(id.high(), deadline)
-        .thenApply(
-            found ->
-                found.orElseThrow(
-                    () ->
-                        new UnavailableException(
-                            "cannot determine the outcome of a cross-group transaction:"
-                                + " the group that coordinates it is missing from the routes",
-                            null)))
+        .thenApply(found ->
+            found.orElseThrow(() ->
+                new UnavailableException(
+                    "cannot determine the outcome of a cross-group transaction:"
+                        + " the group that coordinates it is missing from the routes",
+                    null)))
         .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
   }
 
@@ -72,11 +70,10 @@ public final class LockResolver {
       return CompletableFuture.completedFuture(0L);
     }
     return end(coordinator, id, deadline)
-        .thenCompose(
-            end ->
-                end.isEmpty()
-                    ? CompletableFuture.completedFuture(0L)
-                    : tell(group, id, end.get().isCommitted(), deadline));
+        .thenCompose(end ->
+            end.isEmpty()
+                ? CompletableFuture.completedFuture(0L)
+                : tell(group, id, end.get().isCommitted(), deadline));
   }
 
   /**
@@ -89,12 +86,11 @@ public final class LockResolver {
    */
   CompletableFuture<Long> settleOrphan(GroupClient group, TransactionId id, Deadline deadline) {
     return group(id.high(), deadline)
-        .thenCompose(
-            coordinator ->
-                coordinator.isPresent()
-                    ? CompletableFuture.completedFuture(0L)
-                    : isCommittedAnywhere(id, deadline)
-                        .thenCompose(commits -> tell(group, id, commits, deadline)));
+        .thenCompose(coordinator ->
+            coordinator.isPresent()
+                ? CompletableFuture.completedFuture(0L)
+                : isCommittedAnywhere(id, deadline)
+                    .thenCompose(commits -> tell(group, id, commits, deadline)));
   }
 
   private CompletableFuture<Boolean> isCommittedAnywhere(TransactionId id, Deadline deadline) {
@@ -151,12 +147,11 @@ public final class LockResolver {
       GroupClient group, TransactionId id, boolean commits, Deadline deadline) {
     Request end = commits ? new Request.Commit(id) : new Request.Abort(id);
     return urgently(group, end, deadline)
-        .thenApply(
-            reply -> {
-              Outcome outcome = reply.outcomes().get(0);
-              return outcome instanceof Outcome.Committed committed
-                  ? committed.commitTs()
-                  : outcome instanceof Outcome.AlreadyCommitted before ? before.commitTs() : 0L;
-            });
+        .thenApply(reply -> {
+          Outcome outcome = reply.outcomes().get(0);
+          return outcome instanceof Outcome.Committed committed
+              ? committed.commitTs()
+              : outcome instanceof Outcome.AlreadyCommitted before ? before.commitTs() : 0L;
+        });
   }
 }

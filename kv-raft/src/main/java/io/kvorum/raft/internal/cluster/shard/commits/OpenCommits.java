@@ -35,7 +35,7 @@ public final class OpenCommits {
   /** Adds a step that may outlast its commit. Call it before the previous step ends. */
   void add(CompletableFuture<?> step) {
     steps.incrementAndGet();
-    CompletableFuture<?> unused = step.whenComplete((result, error) -> endStep());
+    CompletableFuture<?> _ = step.whenComplete((result, error) -> endStep());
   }
 
   /** Completes when no step is under way. */

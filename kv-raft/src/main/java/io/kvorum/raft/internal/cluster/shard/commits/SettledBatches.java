@@ -54,7 +54,7 @@ public final class SettledBatches {
   }
 
   private static void send(Shard coordinator, List<TransactionId> ids) {
-    Object unused =
+    var _ =
         LockResolver.urgently(
             coordinator.access(),
             new Request.Settled(ids),

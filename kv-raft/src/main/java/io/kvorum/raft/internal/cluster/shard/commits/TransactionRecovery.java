@@ -78,9 +78,8 @@ public final class TransactionRecovery {
         StateReads.transaction(store, id)
             .filter(TransactionState.Prepared.class::isInstance)
             .map(TransactionState.Prepared.class::cast)
-            .ifPresent(
-                prepared ->
-                    settleOld(group, id, now - LogTime.millisOf(prepared.preparedTs()), silent));
+            .ifPresent(prepared ->
+                settleOld(group, id, now - LogTime.millisOf(prepared.preparedTs()), silent));
       }
     }
   }
@@ -93,13 +92,12 @@ public final class TransactionRecovery {
             .filter(number -> !isRetired.test(number)) // its part had ended before its keys left
             .map(number -> tell(number, id, end.isCommitted(), deadline))
             .toList();
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         CompletableFuture.allOf(response.toArray(CompletableFuture<?>[]::new))
-            .thenRun(
-                () -> {
-                  Object unusedEnd =
-                      LockResolver.urgently(coordinator, new Request.Settled(id), deadline);
-                });
+            .thenRun(() -> {
+              Object unusedEnd =
+                  LockResolver.urgently(coordinator, new Request.Settled(id), deadline);
+            });
   }
 
   /* A participant with an unknown number ends its part by itself, as an orphan. */
@@ -107,11 +105,10 @@ public final class TransactionRecovery {
       long participant, TransactionId id, boolean commits, Deadline deadline) {
     return lockResolver
         .group(participant, deadline)
-        .thenCompose(
-            found ->
-                found.isEmpty()
-                    ? CompletableFuture.completedFuture(0L)
-                    : LockResolver.tell(found.get(), id, commits, deadline));
+        .thenCompose(found ->
+            found.isEmpty()
+                ? CompletableFuture.completedFuture(0L)
+                : LockResolver.tell(found.get(), id, commits, deadline));
   }
 
   /* A transaction that its coordinator has never heard of is aborted there first, so that it can
@@ -119,8 +116,7 @@ public final class TransactionRecovery {
   private void settleOld(GroupClient group, TransactionId id, long ageMillis, Set<Long> silent) {
     if (isRetired.test(
         id.high())) { // prepared by old routes, after all that it has decided had ended
-      CompletableFuture<Long> unused =
-          LockResolver.tell(group, id, false, ticker.deadline(TIMEOUT));
+      var _ = LockResolver.tell(group, id, false, ticker.deadline(TIMEOUT));
       return;
     }
     Optional<GroupClient> coordinator = replica(id.high());
@@ -131,7 +127,7 @@ public final class TransactionRecovery {
     }
     Deadline deadline = ticker.deadline(TIMEOUT);
     if (coordinator.isEmpty()) {
-      CompletableFuture<Long> unused = lockResolver.settleOrphan(group, id, deadline);
+      var _ = lockResolver.settleOrphan(group, id, deadline);
       return;
     }
     try {
@@ -142,7 +138,7 @@ public final class TransactionRecovery {
           isLost
               ? LockResolver.tell(coordinator.get(), id, false, deadline)
               : CompletableFuture.completedFuture(0L);
-      CompletableFuture<Long> unused =
+      CompletableFuture<Long> _ =
           heard.thenCompose(nothing -> lockResolver.settle(group, id, deadline));
     } catch (KvException e) {
       silent.add(id.high());

@@ -8,7 +8,6 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.PreparedLimit;
@@ -102,7 +101,7 @@ final class TwoPhaseCommit {
   private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
   private final CompletableFuture<Boolean> inDoubt = new CompletableFuture<>();
   private volatile long coordinatorsTs; // when it was prepared there; 0: it is not
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private @Nullable PendingWrite decision;
@@ -150,23 +149,20 @@ final class TwoPhaseCommit {
     CompletableFuture<Commit> commit =
         underWay
             .begin(this::prepareAndDecide)
-            .whenComplete(
-                (done, error) -> {
-                  sent.complete(false);
-                  inDoubt.complete(
-                      error != null
-                          && CompletionCause.of(error) instanceof OutcomeUnknownException);
-                });
+            .whenComplete((done, error) -> {
+              sent.complete(false);
+              inDoubt.complete(
+                  error != null && CompletionCause.of(error) instanceof OutcomeUnknownException);
+            });
     return new GroupWrites.Submitted(deadline, this::giveUp, commit);
   }
 
   private CompletableFuture<Commit> prepareAndDecide() {
     return prepare(canDecideAtOnce() ? participants : groups, 0)
-        .thenCompose(
-            all ->
-                coordinatorsTs == 0 && lifeMillis.get() < LONG_LIFE_MILLIS
-                    ? prepare(List.of(coordinator), 0)
-                    : CompletableFuture.completedFuture(all))
+        .thenCompose(all ->
+            coordinatorsTs == 0 && lifeMillis.get() < LONG_LIFE_MILLIS
+                ? prepare(List.of(coordinator), 0)
+                : CompletableFuture.completedFuture(all))
         .thenCompose(all -> decide(0));
   }
 
@@ -198,17 +194,15 @@ final class TwoPhaseCommit {
   private CompletableFuture<Boolean> prepare(List<Shard> open, int retries) {
     List<CompletableFuture<Optional<Refusal>>> answers = open.stream().map(this::prepare).toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .thenCompose(
-            all -> {
-              List<Refusal> refusals =
-                  answers.stream().flatMap(answer -> Blocking.join(answer).stream()).toList();
-              return refusals.isEmpty()
-                  ? CompletableFuture.completedFuture(true)
-                  : awaitLocks(refusals, retries)
-                      .thenCompose(
-                          over ->
-                              prepare(refusals.stream().map(Refusal::shard).toList(), retries + 1));
-            });
+        .thenCompose(all -> {
+          List<Refusal> refusals =
+              answers.stream().flatMap(answer -> Blocking.join(answer).stream()).toList();
+          return refusals.isEmpty()
+              ? CompletableFuture.completedFuture(true)
+              : awaitLocks(refusals, retries)
+                  .thenCompose(
+                      over -> prepare(refusals.stream().map(Refusal::shard).toList(), retries + 1));
+        });
   }
 
   private CompletableFuture<Optional<Refusal>> prepare(Shard shard) {
@@ -219,20 +213,19 @@ final class TwoPhaseCommit {
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }
-    return answer.handle(
-        (reply, error) -> {
-          if (error != null) {
-            return Optional.of(new Refusal(shard, unprepared(CompletionCause.of(error)), null));
-          } else if (reply.outcomes().get(0) instanceof Outcome.Prepared prepared) {
-            long unused = lifeMillis.accumulateAndGet(prepared.lifeMillis(), Math::min);
-            preparedTs.put(shard.name(), prepared.preparedTs());
-            if (!isParticipant(shard)) {
-              coordinatorsTs = prepared.preparedTs();
-            }
-            return Optional.empty();
-          }
-          return Optional.of(refusal(shard, reply));
-        });
+    return answer.handle((reply, error) -> {
+      if (error != null) {
+        return Optional.of(new Refusal(shard, unprepared(CompletionCause.of(error)), null));
+      } else if (reply.outcomes().get(0) instanceof Outcome.Prepared prepared) {
+        long _ = lifeMillis.accumulateAndGet(prepared.lifeMillis(), Math::min);
+        preparedTs.put(shard.name(), prepared.preparedTs());
+        if (!isParticipant(shard)) {
+          coordinatorsTs = prepared.preparedTs();
+        }
+        return Optional.empty();
+      }
+      return Optional.of(refusal(shard, reply));
+    });
   }
 
   private Request prepareOf(Shard shard, long decideBefore) {
@@ -317,10 +310,9 @@ final class TwoPhaseCommit {
     return !mayBePrepared.isEmpty()
         && mayBePrepared.stream().allMatch(group -> group.compareTo(first) > 0)
         && refusals.stream()
-            .allMatch(
-                one ->
-                    one.outcome() instanceof Outcome.Locked locked
-                        && !Priority.isReservation(locked.holder()));
+            .allMatch(one ->
+                one.outcome() instanceof Outcome.Locked locked
+                    && !Priority.isReservation(locked.holder()));
   }
 
   /* A group whose log has refused, or that was not asked, holds nothing. */
@@ -338,21 +330,20 @@ final class TwoPhaseCommit {
   private CompletableFuture<Commit> decide(int retries) {
     return sendDecision()
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(undecided(error)))
-        .thenCompose(
-            reply -> {
-              if (reply.outcomes().get(0) instanceof Outcome.Committed committed) {
-                return tellParticipants(new Commit(committed.commitTs(), reply.position()));
-              }
-              try (var held = mutex.hold()) {
-                decision = null;
-              }
-              return awaitLocks(List.of(refusal(coordinator, reply)), retries)
-                  .thenCompose(over -> decide(retries + 1));
-            });
+        .thenCompose(reply -> {
+          if (reply.outcomes().get(0) instanceof Outcome.Committed committed) {
+            return tellParticipants(new Commit(committed.commitTs(), reply.position()));
+          }
+          synchronized (mutex) {
+            decision = null;
+          }
+          return awaitLocks(List.of(refusal(coordinator, reply)), retries)
+              .thenCompose(over -> decide(retries + 1));
+        });
   }
 
   private CompletableFuture<Reply> sendDecision() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (givenUp) {
         return CompletableFuture.failedFuture(
             new UnavailableException(
@@ -405,16 +396,14 @@ final class TwoPhaseCommit {
     Deadline settle = coordinator.scheduler().deadline(SETTLE);
     underWay.add(
         LockResolver.urgently(coordinator.access(), new Request.Abort(id), settle)
-            .thenAccept(
-                reply -> {
-                  Outcome end = reply.outcomes().get(0);
-                  if (end instanceof Outcome.AlreadyCommitted committed) {
-                    Object unusedTs = commitParticipants(committed.commitTs());
-                  } else if (end instanceof Outcome.Aborted
-                      || end instanceof Outcome.AlreadyAborted) {
-                    abort();
-                  }
-                }));
+            .thenAccept(reply -> {
+              Outcome end = reply.outcomes().get(0);
+              if (end instanceof Outcome.AlreadyCommitted committed) {
+                Object unusedTs = commitParticipants(committed.commitTs());
+              } else if (end instanceof Outcome.Aborted || end instanceof Outcome.AlreadyAborted) {
+                abort();
+              }
+            }));
   }
 
   // ---- 3 -------------------------------------------------------------------------------------
@@ -431,11 +420,10 @@ final class TwoPhaseCommit {
     for (Shard shard : participants) {
       CompletableFuture<Long> committed =
           LockResolver.tell(shard.access(), id, true, settle)
-              .thenApply(
-                  ts -> {
-                    shard.writes().noteOwn(ts);
-                    return ts;
-                  });
+              .thenApply(ts -> {
+                shard.writes().noteOwn(ts);
+                return ts;
+              });
       commits.add(committed);
       if (!partOf(shard).writesNothing()) {
         highest = highest.thenCombine(committed, Math::max);
@@ -482,7 +470,7 @@ final class TwoPhaseCommit {
   }
 
   private KvException giveUp(String why, @Nullable Throwable cause) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       givenUp = true;
       KvException end =
           decision == null

@@ -95,7 +95,7 @@ final class LeaderTasks {
             () -> work.apply(task).build(),
             job -> scheduler.start("kvorum-" + node + "-mover", job));
     begun.put(handle, result);
-    CompletableFuture<ResultProto> unused =
+    CompletableFuture<ResultProto> _ =
         result.whenComplete((done, error) -> scheduler.later(KEPT_NANOS, () -> forget(handle)));
     return ResultProto.newBuilder().setHandle(handle).build();
   }
@@ -107,15 +107,14 @@ final class LeaderTasks {
     }
     CompletableFuture<ResultProto> answer = task.copy();
     scheduler.later(POLL_NANOS, () -> answer.complete(RUNNING));
-    return answer.whenComplete(
-        (response, error) -> {
-          if (response == null || !response.getMore()) {
-            forget(handle);
-          }
-        });
+    return answer.whenComplete((response, error) -> {
+      if (response == null || !response.getMore()) {
+        forget(handle);
+      }
+    });
   }
 
   private void forget(long handle) {
-    CompletableFuture<ResultProto> unused = begun.remove(handle);
+    var _ = begun.remove(handle);
   }
 }

@@ -8,7 +8,6 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.Backoff;
-import io.kvorum.api.internal.call.Mutex;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
@@ -85,7 +84,7 @@ public final class MigrationScheduler {
   private final Map<Integer, Long> oldest = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // Guarded by mutex. A job is known by its subject: a wish, the keys of a piece, or a group.
   private final Map<Object, List<String>> running = new HashMap<>(); // with its groups
@@ -123,7 +122,7 @@ public final class MigrationScheduler {
 
   private static void hold(Shard shard, List<KeyRange> ranges, Deadline deadline) {
     Request request = new Request.HandOver(Step.HOLD, ranges, 0, 0);
-    Object unused =
+    Object _ =
         Waiting.until(
             deadline,
             shard
@@ -166,7 +165,7 @@ public final class MigrationScheduler {
 
   /** Lets a range begin at a key, in the group that holds it. */
   public void split(byte[] key, Deadline deadline) {
-    RouteTable unused =
+    RouteTable _ =
         catalog.change(
             now -> {
               RouteTable next = now.splitAt(key);
@@ -193,7 +192,7 @@ public final class MigrationScheduler {
   private long want(KeyRange keys, String group, Deadline deadline) {
     if (catalog.requireNewest(deadline).ordinalOf(group) < 0) {
       join(group, deadline);
-      RouteTable unused =
+      RouteTable _ =
           catalog.change(now -> now.ordinalOf(group) < 0 ? now.withGroup(group) : now, deadline);
     }
     return catalog.change(now -> wanting(now, keys, group), deadline).version() + 1;
@@ -239,7 +238,7 @@ public final class MigrationScheduler {
 
   /** Begins the jobs that can run now, if this node is responsible for them. Never blocks. */
   public void dispatch() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (closed || !catalog.isLedHere()) {
         return;
       }
@@ -312,7 +311,7 @@ public final class MigrationScheduler {
   }
 
   private void ended(Object subject, boolean isDone) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       running.remove(subject);
       if (isDone) {
         failures.remove(subject);
@@ -328,18 +327,17 @@ public final class MigrationScheduler {
   }
 
   private void retry(Object subject) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       backingOff.remove(subject);
       dispatch();
     }
   }
 
   private void fulfil(Wanted wish) {
-    change(
-        now ->
-            now.wanted().contains(wish) && isThere(now, wish.keys(), now.nameOf(wish.to()))
-                ? now.without(wish)
-                : now);
+    change(now ->
+        now.wanted().contains(wish) && isThere(now, wish.keys(), now.nameOf(wish.to()))
+            ? now.without(wish)
+            : now);
   }
 
   private void carryOver(Wanted wish, RouteTable.Part part, String target) {
@@ -364,7 +362,7 @@ public final class MigrationScheduler {
   /* So that no attempt begins that must fail. */
   private Shard led(String group) {
     Shard shard = shards.get(group);
-    String unused = shard.requireLeader();
+    var _ = shard.requireLeader();
     if (shard.held().stamp() == 0) { // the node that has defined the routes was lost before
       holdFirst(shards.table(), shard, shards.scheduler().deadline(TIMEOUT));
     }
@@ -376,7 +374,7 @@ public final class MigrationScheduler {
   private void recall(Piece brokenOff) {
     RouteTable table = catalog.requireNewest(shards.scheduler().deadline(TIMEOUT));
     if (shards.get(table.nameOf(brokenOff.from())).leader().isEmpty()) {
-      String unused =
+      var _ =
           shards.get(table.nameOf(brokenOff.to())).requireLeader(); // it may have taken the keys
     }
     learnOldest();
@@ -439,7 +437,7 @@ public final class MigrationScheduler {
   }
 
   private void change(UnaryOperator<RouteTable> change) {
-    RouteTable unused = catalog.change(change, shards.scheduler().deadline(TIMEOUT));
+    var _ = catalog.change(change, shards.scheduler().deadline(TIMEOUT));
   }
 
   private long oldest(int group) {

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.cluster.shard.moves;
 
 import io.kvorum.api.Change;
-import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
@@ -379,9 +378,9 @@ final class RangeMigration {
     while (underWay.size() >= entries) {
       Sent oldest = underWay.remove(0);
       try {
-        long unused = await(oldest.end(), deadline());
+        var _ = await(oldest.end(), deadline());
       } catch (OverloadedException atTheLeader) {
-        long unused = commit(to, oldest.request(), deadline());
+        var _ = commit(to, oldest.request(), deadline());
       }
       throttle.copied(oldest.bytes());
     }
@@ -390,7 +389,7 @@ final class RangeMigration {
   private void copyLarge(byte[] key, long expireAt, long ts) {
     try (LargeValue value = from.past().openStream(key, ReadOptions.at(ts), deadline())) {
       if (value != null) { // it has not expired
-        Commit unused =
+        var _ =
             to.writes()
                 .receive(
                     new Mutation.Put(key, NO_BYTES, expireAt),
@@ -411,7 +410,7 @@ final class RangeMigration {
    */
   static void tidy(Shard shard, KeyRange range, long number, long after) {
     Supplier<Deadline> deadline = () -> shard.scheduler().deadline(STEP);
-    long unused = step(shard, Step.RECEIVE, range, number, after, deadline.get());
+    var _ = step(shard, Step.RECEIVE, range, number, after, deadline.get());
     clear(shard, range, number, deadline);
     long unusedEnd = step(shard, Step.FORGET, range, number, after, deadline.get());
   }
@@ -437,6 +436,6 @@ final class RangeMigration {
   }
 
   private static void delete(Shard shard, List<Mutation> deletes, long number, Deadline deadline) {
-    long unused = commit(shard, new Request.Received(number, deletes), deadline);
+    var _ = commit(shard, new Request.Received(number, deletes), deadline);
   }
 }

@@ -80,7 +80,7 @@ public final class RangeTasks {
 
   /** Deletes the {@link #leftovers} of a group. */
   void tidy(Shard group) {
-    ResultProto unused = leaders.run(group, TaskProto.newBuilder().setTidy(true));
+    var _ = leaders.run(group, TaskProto.newBuilder().setTidy(true));
   }
 
   /**
@@ -90,9 +90,8 @@ public final class RangeTasks {
   static List<KeyRange> leftovers(RouteTable table, Shard shard) {
     return shard.held().now().stream()
         .flatMap(held -> held.parts().stream())
-        .filter(
-            part ->
-                part.state() == Holdings.State.GIVEN || part.state() == Holdings.State.RECEIVING)
+        .filter(part ->
+            part.state() == Holdings.State.GIVEN || part.state() == Holdings.State.RECEIVING)
         .flatMap(left -> table.parts(left.range()).stream())
         .filter(part -> !part.group().equals(shard.name()) && !table.isOnTheWay(part.keys()))
         .map(RouteTable.Part::keys)
@@ -165,10 +164,9 @@ public final class RangeTasks {
         table.pieces().stream()
             .filter(one -> one.number() == number)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new UnavailableException(
-                        "this attempt to move the key range was superseded by a later one", null));
+            .orElseThrow(() ->
+                new UnavailableException(
+                    "this attempt to move the key range was superseded by a later one", null));
     return ResultProto.newBuilder()
         .setTimestamp(new RangeMigration(shards, table, piece).run(table.since(piece.keys())));
   }

@@ -44,7 +44,7 @@ public final class Retirement {
       checkEmpty(table);
       Optional<String> obstacle = obstacle(table);
       if (obstacle.isEmpty()) {
-        RouteTable unused =
+        RouteTable _ =
             shards
                 .catalog()
                 .change(
@@ -100,7 +100,7 @@ public final class Retirement {
     long number = shards.get(group).number();
     for (String other : table.routes().groups()) {
       Shard shard = shards.get(other);
-      long unused = RangeMigration.settle(shard, deadline);
+      var _ = RangeMigration.settle(shard, deadline);
       if (StateReads.prepared(shard.access().store(deadline)).stream()
           .anyMatch(id -> id.high() == number)) {
         return Optional.of("it coordinates a transaction that is still prepared in group " + other);

@@ -90,19 +90,16 @@ public final class GlobalTimestamps implements TimestampSource {
       pauses.add(shard.access().pauses().pause().thenApply(pause -> new Paused(shard, pause)));
     }
     return all(pauses)
-        .thenCompose(
-            paused ->
-                settled(paused, deadline)
-                    .thenCompose(
-                        now ->
-                            ofAll(paused.size(), deadline)
-                                .thenCombine(brought(pauses, now), (known, brought) -> now.ts())))
+        .thenCompose(paused ->
+            settled(paused, deadline)
+                .thenCompose(now ->
+                    ofAll(paused.size(), deadline)
+                        .thenCombine(brought(pauses, now), (known, brought) -> now.ts())))
         .thenCompose(ts -> all(each(pauses, BarrierCalls::resume)).thenApply(resumed -> ts))
-        .exceptionallyCompose(
-            error -> {
-              List<CompletableFuture<Void>> unused = each(pauses, BarrierCalls::resume);
-              return CompletableFuture.failedFuture(error);
-            });
+        .exceptionallyCompose(error -> {
+          List<CompletableFuture<Void>> _ = each(pauses, BarrierCalls::resume);
+          return CompletableFuture.failedFuture(error);
+        });
   }
 
   /*
@@ -113,13 +110,11 @@ public final class GlobalTimestamps implements TimestampSource {
   private CompletableFuture<Void> ofAll(int paused, Deadline deadline) {
     return groups
         .apply(deadline)
-        .thenAccept(
-            count -> {
-              if (paused < count) {
-                throw new UnavailableException(
-                    "a group was added during the read; try again", null);
-              }
-            });
+        .thenAccept(count -> {
+          if (paused < count) {
+            throw new UnavailableException("a group was added during the read; try again", null);
+          }
+        });
   }
 
   /**
@@ -143,11 +138,10 @@ public final class GlobalTimestamps implements TimestampSource {
     }
     long highest = reached;
     return all(ends)
-        .thenApply(
-            times ->
-                new Settled(
-                    times.stream().reduce(highest, Math::max),
-                    times.stream().noneMatch(commitTs -> commitTs == 0)));
+        .thenApply(times ->
+            new Settled(
+                times.stream().reduce(highest, Math::max),
+                times.stream().noneMatch(commitTs -> commitTs == 0)));
   }
 
   /*
@@ -172,10 +166,9 @@ public final class GlobalTimestamps implements TimestampSource {
       List<CompletableFuture<Paused>> pauses,
       BiFunction<BarrierCalls, BarrierCalls.Pause, CompletableFuture<Void>> step) {
     return pauses.stream()
-        .map(
-            pause ->
-                pause.thenCompose(
-                    paused -> step.apply(paused.shard().access().pauses(), paused.pause())))
+        .map(pause ->
+            pause.thenCompose(
+                paused -> step.apply(paused.shard().access().pauses(), paused.pause())))
         .toList();
   }
 

@@ -52,14 +52,13 @@ final class ResolvedTimestamp {
     CompletableFuture<Long> reached = CompletableFuture.allOf(all).thenApply(done -> ts);
     for (CompletableFuture<Long> one : each.values()) {
       CompletableFuture<Long> unusedOne =
-          one.whenComplete(
-              (value, error) -> {
-                if (error != null) { // the replica stops, so the others need not be waited for
-                  reached.completeExceptionally(CompletionCause.of(error));
-                }
-              });
+          one.whenComplete((value, error) -> {
+            if (error != null) { // the replica stops, so the others need not be waited for
+              reached.completeExceptionally(CompletionCause.of(error));
+            }
+          });
     }
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         CompletableFuture.anyOf(all)
             .thenRun(() -> scheduler.later(TIMEOUT_NANOS, () -> hurry(each, ts)));
     CompletableFuture<Long> unusedEnd =
@@ -74,22 +73,18 @@ final class ResolvedTimestamp {
     // Pushes to the highest timestamp, so that one entry serves all commits that have come
     // meanwhile.
     long highest = each.keySet().stream().mapToLong(Shard::lastCommitTs).reduce(ts, Math::max);
-    each.forEach(
-        (shard, wait) -> {
-          if (!wait.isDone()) {
-            Object unused =
-                CompletableFuture.completedFuture(shard)
-                    .thenCompose(same -> same.access().pauses().closeTimestamp())
-                    .handle(
-                        (response, error) -> response != null && take(shard, response, ts, wait))
-                    .thenCompose(
-                        isClosed ->
-                            isClosed || wait.isDone()
-                                ? CompletableFuture.completedFuture(true)
-                                : pushes.push(
-                                    shard.access(), highest, scheduler.deadline(TIMEOUT)));
-          }
-        });
+    each.forEach((shard, wait) -> {
+      if (!wait.isDone()) {
+        Object _ =
+            CompletableFuture.completedFuture(shard)
+                .thenCompose(same -> same.access().pauses().closeTimestamp())
+                .handle((response, error) -> response != null && take(shard, response, ts, wait))
+                .thenCompose(isClosed ->
+                    isClosed || wait.isDone()
+                        ? CompletableFuture.completedFuture(true)
+                        : pushes.push(shard.access(), highest, scheduler.deadline(TIMEOUT)));
+      }
+    });
     scheduler.later(TIMEOUT.toNanos(), () -> hurry(each, ts));
   }
 
@@ -100,15 +95,12 @@ final class ResolvedTimestamp {
       return false;
     }
     CompletableFuture<Long> readable = shard.access().awaitTimestamp(response.lastCommitTs());
-    CompletableFuture<Void> unused =
-        readable.thenRun(
-            () -> {
-              closed.merge(
-                  shard.name(),
-                  response,
-                  (old, next) -> old.closedTs() > next.closedTs() ? old : next);
-              wait.complete(ts);
-            });
+    CompletableFuture<Void> _ =
+        readable.thenRun(() -> {
+          closed.merge(
+              shard.name(), response, (old, next) -> old.closedTs() > next.closedTs() ? old : next);
+          wait.complete(ts);
+        });
     CompletableFuture<Long> unusedEnd = wait.whenComplete((value, error) -> readable.cancel(false));
     return true;
   }

@@ -48,35 +48,34 @@ final class RetriedRounds<T> {
   private void attempt(int retries) {
     LeaderSignal news = scheduler.leaderSignal();
     long seen = news.count();
-    CompletableFuture<Void> unused =
+    CompletableFuture<Void> _ =
         scheduler
             .orTimeout(
                 round.get().copy() // others wait for the same answer
                 ,
                 deadline.remainingMillis() + 1,
                 TimeUnit.MILLISECONDS)
-            .handle(
-                (answer, error) -> {
-                  if (error == null) {
-                    found.complete(answer);
-                  } else if (owner.isClosing()) {
-                    found.completeExceptionally(owner.refusal());
-                  } else if (WrongShardException.isReasonOf(error)) {
-                    found.completeExceptionally(WrongShardException.forCaller());
-                  } else if (!news.retry(
-                      seen, BACKOFF, retries, deadline, () -> attempt(retries + 1))) {
-                    found.completeExceptionally(late(CompletionCause.of(error)));
-                  } else if (retries == 0) {
-                    endAfterDeadline(CompletionCause.of(error));
-                  }
-                  return null;
-                });
+            .handle((answer, error) -> {
+              if (error == null) {
+                found.complete(answer);
+              } else if (owner.isClosing()) {
+                found.completeExceptionally(owner.refusal());
+              } else if (WrongShardException.isReasonOf(error)) {
+                found.completeExceptionally(WrongShardException.forCaller());
+              } else if (!news.retry(
+                  seen, BACKOFF, retries, deadline, () -> attempt(retries + 1))) {
+                found.completeExceptionally(late(CompletionCause.of(error)));
+              } else if (retries == 0) {
+                endAfterDeadline(CompletionCause.of(error));
+              }
+              return null;
+            });
   }
 
   /* A scheduler that closes drops the next attempt, but not a timeout. */
   private void endAfterDeadline(Throwable why) {
     long millis = deadline.remainingMillis() + GRACE_MILLIS;
-    CompletableFuture<Boolean> unused =
+    CompletableFuture<Boolean> _ =
         scheduler
             .orTimeout(found.copy(), millis, TimeUnit.MILLISECONDS)
             .handle((answer, error) -> error != null && found.completeExceptionally(late(why)));

@@ -105,13 +105,12 @@ public final class ShardTimestamps implements TimestampSource {
     }
     return timestamps
         .newest(deadline)
-        .thenCompose(
-            newest -> {
-              if (newest < ts) {
-                Object unused = follow.apply(ts, deadline);
-              }
-              return timestamps.find(ReadKeys.all(), options, deadline);
-            });
+        .thenCompose(newest -> {
+          if (newest < ts) {
+            var _ = follow.apply(ts, deadline);
+          }
+          return timestamps.find(ReadKeys.all(), options, deadline);
+        });
   }
 
   /**
@@ -211,10 +210,9 @@ public final class ShardTimestamps implements TimestampSource {
       return pause
           .handle((begun, error) -> group.lastCommitTs())
           .thenComposeAsync(this::settled, readers)
-          .whenComplete(
-              (ts, error) -> {
-                CompletableFuture<Void> unused = pause.thenCompose(calls::resume);
-              });
+          .whenComplete((ts, error) -> {
+            CompletableFuture<Void> _ = pause.thenCompose(calls::resume);
+          });
     }
 
     /* When the last of these parts was committed here; 0: none was. */
@@ -223,13 +221,12 @@ public final class ShardTimestamps implements TimestampSource {
       for (TransactionId id : parts) {
         last = last.thenCombine(lockResolver.settle(group, id, deadline), Math::max);
       }
-      return last.exceptionallyCompose(
-          error ->
-              CompletableFuture.failedFuture(
-                  new UnavailableException(
-                      "could not determine the outcome of a cross-group transaction: "
-                          + CompletionCause.reason(error),
-                      error)));
+      return last.exceptionallyCompose(error ->
+          CompletableFuture.failedFuture(
+              new UnavailableException(
+                  "could not determine the outcome of a cross-group transaction: "
+                      + CompletionCause.reason(error),
+                  error)));
     }
   }
 }

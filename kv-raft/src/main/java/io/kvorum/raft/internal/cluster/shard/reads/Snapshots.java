@@ -195,11 +195,10 @@ public final class Snapshots {
     Map<String, T> results = new ConcurrentHashMap<>();
     CompletableFuture<?>[] steps =
         question.keys().entrySet().stream()
-            .map(
-                part ->
-                    CompletableFuture.completedFuture(part.getKey())
-                        .thenCompose(group -> step.apply(shards.get(group), part.getValue()))
-                        .thenAccept(result -> results.put(part.getKey(), result)))
+            .map(part ->
+                CompletableFuture.completedFuture(part.getKey())
+                    .thenCompose(group -> step.apply(shards.get(group), part.getValue()))
+                    .thenAccept(result -> results.put(part.getKey(), result)))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(steps).thenApply(done -> results);
   }
@@ -237,18 +236,17 @@ public final class Snapshots {
     private CompletableFuture<Map<String, Long>> attempt(Map<String, Long> first) {
       long from = nanos();
       return newest()
-          .thenCompose(
-              second -> {
-                Map<String, Long> shown =
-                    question.wantsOneTimestamp()
-                        ? everywhere(Collections.max(second.values()))
-                        : second;
-                return shown.equals(first)
-                    ? CompletableFuture.completedFuture(shown)
-                    : each(question, (shard, keys) -> push(shard, second, shown))
-                        .thenCompose(pushed -> newest())
-                        .thenCompose(third -> validate(first, shown, third, from));
-              });
+          .thenCompose(second -> {
+            Map<String, Long> shown =
+                question.wantsOneTimestamp()
+                    ? everywhere(Collections.max(second.values()))
+                    : second;
+            return shown.equals(first)
+                ? CompletableFuture.completedFuture(shown)
+                : each(question, (shard, keys) -> push(shard, second, shown))
+                    .thenCompose(pushed -> newest())
+                    .thenCompose(third -> validate(first, shown, third, from));
+          });
     }
 
     private CompletableFuture<Boolean> push(
@@ -268,11 +266,10 @@ public final class Snapshots {
               (shard, keys) ->
                   areUnchanged(
                       shard, keys, of(first, shard.name()), of(third, shard.name()), deadline))
-          .thenCompose(
-              same ->
-                  same.containsValue(false)
-                      ? again(third, nanos() - from)
-                      : CompletableFuture.completedFuture(shown));
+          .thenCompose(same ->
+              same.containsValue(false)
+                  ? again(third, nanos() - from)
+                  : CompletableFuture.completedFuture(shown));
     }
 
     private Map<String, Long> everywhere(long ts) {
@@ -320,21 +317,19 @@ public final class Snapshots {
           .access()
           .pauses()
           .pause(silence)
-          .thenApply(
-              pause -> {
-                pauses.put(shard.name(), pause);
-                return pause;
-              });
+          .thenApply(pause -> {
+            pauses.put(shard.name(), pause);
+            return pause;
+          });
     }
 
     /* A leader that misses this request ends its pause by itself. */
     private void resume() {
-      pauses.forEach(
-          (group, pause) -> {
-            CompletableFuture<Void> unused =
-                CompletableFuture.completedFuture(group)
-                    .thenCompose(name -> shards.get(name).access().pauses().resume(pause));
-          });
+      pauses.forEach((group, pause) -> {
+        CompletableFuture<Void> _ =
+            CompletableFuture.completedFuture(group)
+                .thenCompose(name -> shards.get(name).access().pauses().resume(pause));
+      });
     }
   }
 }

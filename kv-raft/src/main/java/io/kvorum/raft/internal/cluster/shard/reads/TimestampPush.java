@@ -24,17 +24,15 @@ public record TimestampPush(boolean isOfNode) {
   /** Completes once no commit of the group can land at or below the timestamp. */
   public CompletableFuture<Boolean> push(GroupClient group, long ts, Deadline deadline) {
     return CompletableFuture.completedFuture(group)
-        .thenCompose(
-            same ->
-                group.urgently(new Request.Clock(ts, isOfNode ? Kind.LEAP : Kind.FOLLOW), deadline))
+        .thenCompose(same ->
+            group.urgently(new Request.Clock(ts, isOfNode ? Kind.LEAP : Kind.FOLLOW), deadline))
         .thenApply(reply -> true)
-        .exceptionallyCompose(
-            error ->
-                !isOfNode
-                        && group instanceof RemoteGroup remote
-                        && CompletionCause.of(error) instanceof InvalidArgumentException
-                    ? throughMember(remote, ts, deadline)
-                    : CompletableFuture.failedFuture(error));
+        .exceptionallyCompose(error ->
+            !isOfNode
+                    && group instanceof RemoteGroup remote
+                    && CompletionCause.of(error) instanceof InvalidArgumentException
+                ? throughMember(remote, ts, deadline)
+                : CompletableFuture.failedFuture(error));
   }
 
   /* A member that is to read at the timestamp asks the other groups whether any of them has reached

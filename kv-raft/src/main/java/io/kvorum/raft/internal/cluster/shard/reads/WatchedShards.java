@@ -61,18 +61,17 @@ public final class WatchedShards implements WatchedGroups {
     List<Share> shares = new ArrayList<>();
     table
         .writersAfter(range, ts)
-        .forEach(
-            (group, afterTs) -> {
-              Shard shard = shards.get(group);
-              writers.add(shard);
-              shares.add(
-                  new Share(
-                      group,
-                      shard.access().commits(),
-                      skip(group, afterTs),
-                      shard::lastCommitTs,
-                      read -> resolved.quietTo(group, read)));
-            });
+        .forEach((group, afterTs) -> {
+          Shard shard = shards.get(group);
+          writers.add(shard);
+          shares.add(
+              new Share(
+                  group,
+                  shard.access().commits(),
+                  skip(group, afterTs),
+                  shard::lastCommitTs,
+                  read -> resolved.quietTo(group, read)));
+        });
     // Each check may cost a message. If the groups have changed since the last check, areComplete
     // tells.
     boolean isKnown =
@@ -86,7 +85,7 @@ public final class WatchedShards implements WatchedGroups {
     watched = isKnown ? writers : List.of();
     movedAt = table.isUnchangedSince(ts) ? 0 : table.since(range);
     if (!isKnown) {
-      Object unused = shards.catalog().newest(shards.scheduler().deadline(TIMEOUT));
+      var _ = shards.catalog().newest(shards.scheduler().deadline(TIMEOUT));
     }
     return isKnown ? shares : List.of();
   }
@@ -180,14 +179,13 @@ public final class WatchedShards implements WatchedGroups {
         untilProgress == 0 || untilProgress == Long.MAX_VALUE
             ? null
             : shards.scheduler().after(untilProgress, () -> any.complete(position));
-    CompletableFuture<Long> unused =
-        any.whenComplete(
-            (value, error) -> {
-              each.forEach(one -> one.cancel(false));
-              if (alarm != null) {
-                alarm.cancel(false);
-              }
-            });
+    CompletableFuture<Long> _ =
+        any.whenComplete((value, error) -> {
+          each.forEach(one -> one.cancel(false));
+          if (alarm != null) {
+            alarm.cancel(false);
+          }
+        });
     place.note(any, routes, watched);
     return any;
   }

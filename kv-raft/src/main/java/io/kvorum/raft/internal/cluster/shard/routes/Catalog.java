@@ -101,11 +101,10 @@ public final class Catalog {
         first.isLocal()
             ? CompletableFuture.completedFuture(Optional.ofNullable(known))
             : CompletableFuture.supplyAsync(() -> load(first.store(deadline)), threads);
-    return near.thenCompose(
-        seen ->
-            seen.filter(table -> table.version() > version).isPresent()
-                ? CompletableFuture.completedFuture(seen)
-                : newest(deadline));
+    return near.thenCompose(seen ->
+        seen.filter(table -> table.version() > version).isPresent()
+            ? CompletableFuture.completedFuture(seen)
+            : newest(deadline));
   }
 
   /** The newest version there is. */
@@ -143,7 +142,7 @@ public final class Catalog {
       RouteTable next = change.apply(now);
       try {
         if (next != now) {
-          Object unused = replace(next, deadline);
+          var _ = replace(next, deadline);
         }
         return now;
       } catch (WriteConflictException e) {
@@ -161,10 +160,9 @@ public final class Catalog {
   public RouteTable replace(RouteTable next, Deadline deadline) {
     store(new Request.Routes(next.version(), RouteFormat.encode(next)), deadline);
     return awaitNewest(deadline)
-        .orElseThrow(
-            () ->
-                new KvException(
-                    "internal error: the routes were saved, but are missing from the catalog"));
+        .orElseThrow(() ->
+            new KvException(
+                "internal error: the routes were saved, but are missing from the catalog"));
   }
 
   /** The catalog of placement, as far as it was applied here. */
@@ -188,7 +186,7 @@ public final class Catalog {
   /** Replaces a version of the catalog of placement; throws as {@link #replace} does. */
   public void replacePlacement(PlacementCatalog next, Deadline deadline) {
     store(new Request.Routes(next.version(), next.content().toByteArray(), true), deadline);
-    Object unused = awaitNewest(deadline); // so that this node has applied it
+    var _ = awaitNewest(deadline); // so that this node has applied it
   }
 
   private void store(Request request, Deadline deadline) {
@@ -201,7 +199,7 @@ public final class Catalog {
     if (outcome instanceof Outcome.Conflict conflict) {
       throw new WriteConflictException(conflict.kind(), conflict.key());
     }
-    Object unused = WriteResults.commit(reply.position(), outcome);
+    var _ = WriteResults.commit(reply.position(), outcome);
   }
 
   /** Whether this node leads the group that holds the catalog. */

@@ -59,7 +59,7 @@ public final class GroupForks {
         table -> table.groups().contains(group) && table.notes().forkedAt(group) < beginTs;
     if (beginTs > ofCluster && catalog.known().filter(lacks).isPresent()) {
       try {
-        RouteTable unused =
+        RouteTable _ =
             catalog.change(
                 now -> lacks.test(now) ? now.noting(now.notes().forked(group, beginTs)) : now,
                 ticker.deadline(timeout));

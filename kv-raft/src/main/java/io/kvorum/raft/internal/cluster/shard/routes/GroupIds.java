@@ -47,12 +47,11 @@ public final class GroupIds {
         },
         inGroup
             .commit()
-            .exceptionallyCompose(
-                error ->
-                    CompletableFuture.failedFuture(
-                        CompletionCause.of(error) instanceof OutcomeUnknownException unknown
-                            ? ofAll(unknown, shard)
-                            : error)));
+            .exceptionallyCompose(error ->
+                CompletableFuture.failedFuture(
+                    CompletionCause.of(error) instanceof OutcomeUnknownException unknown
+                        ? ofAll(unknown, shard)
+                        : error)));
   }
 
   /** The ordinal of the group; -1 if the id does not belong to a write over all groups. */

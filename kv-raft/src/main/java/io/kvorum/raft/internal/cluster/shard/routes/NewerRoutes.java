@@ -33,19 +33,18 @@ public final class NewerRoutes {
         .catalog()
         .above(than.version(), deadline)
         .thenApply(Optional::orElseThrow)
-        .thenCompose(
-            table -> {
-              if (table.version() > than.version()) {
-                return CompletableFuture.completedFuture(table);
-              }
-              CompletableFuture<RouteTable> passed = new CompletableFuture<>();
-              return shards.scheduler().after(pause, () -> passed.complete(table)) == null
-                  ? late(why)
-                  : shards // a scheduler that closes drops the pause, but not a timeout
-                      .scheduler()
-                      .completeOnTimeout(
-                          passed, table, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-            });
+        .thenCompose(table -> {
+          if (table.version() > than.version()) {
+            return CompletableFuture.completedFuture(table);
+          }
+          CompletableFuture<RouteTable> passed = new CompletableFuture<>();
+          return shards.scheduler().after(pause, () -> passed.complete(table)) == null
+              ? late(why)
+              : shards // a scheduler that closes drops the pause, but not a timeout
+                  .scheduler()
+                  .completeOnTimeout(
+                      passed, table, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+        });
   }
 
   private static CompletableFuture<RouteTable> late(Throwable why) {

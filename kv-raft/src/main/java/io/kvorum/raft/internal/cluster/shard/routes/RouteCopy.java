@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
-import io.kvorum.api.internal.call.Mutex;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +24,7 @@ public final class RouteCopy implements AutoCloseable {
 
   private final Path folder;
   private final Function<Path, ? extends MvccStore> opener;
-  private final Mutex mutex = new Mutex();
+  private final Object mutex = new Object();
 
   // guarded by mutex
   private @Nullable MvccStore store; // null until there are routes
@@ -41,7 +40,7 @@ public final class RouteCopy implements AutoCloseable {
   }
 
   private MvccStore open() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       MvccStore known = store;
       if (known == null) {
         known = opener.apply(folder);
@@ -53,7 +52,7 @@ public final class RouteCopy implements AutoCloseable {
 
   /** The version that was saved last; empty if none was. */
   Optional<RouteTable> load() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (store == null && !Files.isDirectory(folder)) {
         return Optional.empty();
       }
@@ -67,7 +66,7 @@ public final class RouteCopy implements AutoCloseable {
 
   /** Saves a version, if it is newer; the version is its timestamp. */
   void save(RouteTable table) {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       if (closed) {
         return; // the next start saves it
       }
@@ -84,7 +83,7 @@ public final class RouteCopy implements AutoCloseable {
 
   @Override
   public void close() {
-    try (var held = mutex.hold()) {
+    synchronized (mutex) {
       MvccStore known = store;
       closed = true;
       store = null;

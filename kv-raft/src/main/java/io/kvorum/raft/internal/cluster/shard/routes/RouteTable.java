@@ -267,9 +267,8 @@ public final class RouteTable {
   public List<Part> ranges() {
     NavigableSet<byte[]> borders = sorted(splits);
     return parts(KeyRange.all()).stream()
-        .flatMap(
-            part ->
-                cut(part.keys(), borders).stream().map(keys -> new Part(keys, part.group(), false)))
+        .flatMap(part ->
+            cut(part.keys(), borders).stream().map(keys -> new Part(keys, part.group(), false)))
         .toList();
   }
 
@@ -539,11 +538,10 @@ public final class RouteTable {
         || now.parts(former.keys()).stream()
             .anyMatch(part -> answers.test(groups.indexOf(part.group())))
         || all.stream()
-            .anyMatch(
-                next ->
-                    next.until() > former.until()
-                        && answers.test(next.group())
-                        && !next.keys().intersection(former.keys()).isEmpty());
+            .anyMatch(next ->
+                next.until() > former.until()
+                    && answers.test(next.group())
+                    && !next.keys().intersection(former.keys()).isEmpty());
   }
 
   /** The remainder of a range without another range. */

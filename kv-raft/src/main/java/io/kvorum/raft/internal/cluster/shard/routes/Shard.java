@@ -85,15 +85,13 @@ public record Shard(
         ts -> timestamps().find(ReadKeys.of(scope), ReadOptions.atLeast(ts), deadline);
     return settled
         .apply(own.value())
-        .thenApply(
-            ts ->
-                new NarrowTimestamp(
-                    ts, own.covers(), () -> own.widened().get().thenCompose(settled)));
+        .thenApply(ts ->
+            new NarrowTimestamp(ts, own.covers(), () -> own.widened().get().thenCompose(settled)));
   }
 
   @Override
   public void checkOwns(byte[] key, Deadline deadline) {
-    NarrowTimestamp unused =
+    NarrowTimestamp _ =
         Waiting.until(
             deadline,
             timestamps().findNarrow(ReadKeys.of(key), ReadOptions.linearizable(), deadline),

@@ -16,7 +16,7 @@ class OpenCommitsTest {
   void aCloseWaitsForACommitAndForTheStepsThatOutlastIt() {
     CompletableFuture<Boolean> decided = new CompletableFuture<>();
     CompletableFuture<Boolean> told = new CompletableFuture<>();
-    var unused = commits.begin(() -> decided.thenRun(() -> commits.add(told)));
+    var _ = commits.begin(() -> decided.thenRun(() -> commits.add(told)));
 
     CompletableFuture<?> finished = commits.close();
     decided.complete(true);

@@ -117,17 +117,16 @@ final class RouteFormatTest {
   @TestFactory
   Stream<DynamicTest> aBrokenCatalogIsRefused() {
     return broken().entrySet().stream()
-        .map(
-            one ->
-                dynamicTest(
-                    one.getKey(),
-                    () -> {
-                      byte[] bytes = one.getValue().bytes();
-                      assertThatThrownBy(() -> RouteFormat.decode(1, bytes))
-                          .isInstanceOf(StoreCorruptException.class)
-                          .hasMessageContaining(
-                              one.getKey().substring(one.getKey().indexOf(':') + 1).strip());
-                    }));
+        .map(one ->
+            dynamicTest(
+                one.getKey(),
+                () -> {
+                  byte[] bytes = one.getValue().bytes();
+                  assertThatThrownBy(() -> RouteFormat.decode(1, bytes))
+                      .isInstanceOf(StoreCorruptException.class)
+                      .hasMessageContaining(
+                          one.getKey().substring(one.getKey().indexOf(':') + 1).strip());
+                }));
   }
 
   @Test
