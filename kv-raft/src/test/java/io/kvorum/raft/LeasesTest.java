@@ -187,6 +187,35 @@ class LeasesTest {
   }
 
   @Test
+  void anExpiredValueIsNotRestoredWhileALaterOneMayHaveBeenWritten() {
+    AtomicLong renewals = new AtomicLong();
+    CompletableFuture<Boolean> isUnderWay = new CompletableFuture<>();
+    CompletableFuture<Boolean> verdict = new CompletableFuture<>();
+    KvMap<String, String> slow =
+        services.guardedBy(tx -> {
+          isUnderWay.complete(true);
+          verdict.join();
+        });
+    try (Lease brief = Lease.open(kv, Duration.ofSeconds(1))) {
+      brief.register(services.guardedBy(tx -> renewals.incrementAndGet()), "a", "up");
+      CompletableFuture<?> later =
+          CompletableFuture.runAsync(() -> brief.register(slow, "a", "down"));
+      try {
+        isUnderWay.join();
+        services.remove("a"); // as its expiry would
+        long before = renewals.get();
+        await().atMost(PATIENCE).until(() -> renewals.get() > before + 2);
+        assertThat(services.get("a")).isNull();
+      } finally {
+        verdict.completeExceptionally(new IllegalStateException("refused"));
+      }
+
+      assertThatThrownBy(later::join).hasRootCauseMessage("refused");
+      await().atMost(PATIENCE).until(() -> "up".equals(services.get("a")));
+    }
+  }
+
+  @Test
   void aSuccessorKeepsItsAnnouncementWhenThePredecessorCloses() {
     try (Lease predecessor = Lease.open(kv, Lease.LONGEST)) {
       predecessor.register(services, "a", "up");

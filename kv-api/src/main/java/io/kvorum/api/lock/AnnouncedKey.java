@@ -53,6 +53,7 @@ final class AnnouncedKey extends Entry {
     if (predecessor == null) {
       renewer.send(this);
     } else { // in the order of the calls
+      predecessor.isReplaced = true;
       var unusedToo = predecessor.written.whenComplete((done, why) -> renewer.send(this));
     }
   }
@@ -65,6 +66,7 @@ final class AnnouncedKey extends Entry {
     }
     if (newest.remove(key(), this) && earlier != null) {
       newest.put(key(), earlier);
+      earlier.isReplaced = false;
     }
   }
 

@@ -41,6 +41,9 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
 
   boolean isUnderWay;
 
+  /** Whether a later entry of the lease is to take its key. Transactions read it too. */
+  volatile boolean isReplaced;
+
   boolean isLeaving;
   long leavingSince;
   int failures;

@@ -141,7 +141,7 @@ final class TransactionChannel implements Channel {
                       tx.onCommit(commit -> commitTs.set(commit.timestamp()));
                       List<StepResult> results = new ArrayList<>();
                       for (int i = 0; i < steps.size(); i++) {
-                        results.add(carryOut(tx, steps.get(i), entries.get(i).guard(), queueTs));
+                        results.add(carryOut(tx, steps.get(i), entries.get(i), queueTs));
                       }
                       lastRun.set(results);
                       return results;
@@ -202,7 +202,8 @@ final class TransactionChannel implements Channel {
     }
   }
 
-  private StepResult carryOut(Transaction tx, LeaseStep step, @Nullable Guard guard, long queueTs) {
+  private StepResult carryOut(Transaction tx, LeaseStep step, Entry entry, long queueTs) {
+    Guard guard = entry.guard();
     if (step instanceof LeaseStep.Acquire acquire) {
       return table.acquire(tx, acquire, queueTs);
     } else if (step instanceof LeaseStep.Keep keep) {
@@ -219,7 +220,10 @@ final class TransactionChannel implements Channel {
       } else if (!announce.overwrites() && !(isOwn(tx, announce) && stands(guard, tx))) {
         return StepResult.of(step.entry(), Kind.LOST);
       }
-      tx.put(announce.key(), announce.value(), renewer.timeToLive);
+      // An absent key may have had the successor's value, which an earlier one must not follow.
+      if (announce.overwrites() || tx.get(announce.key()) != null || !entry.isReplaced) {
+        tx.put(announce.key(), announce.value(), renewer.timeToLive);
+      }
     }
     return StepResult.of(step.entry(), Kind.DONE);
   }
