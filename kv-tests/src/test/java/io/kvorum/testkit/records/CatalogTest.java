@@ -2,6 +2,7 @@
 package io.kvorum.testkit.records;
 
 import static io.kvorum.testkit.records.Instances.bytes;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -111,6 +112,29 @@ final class CatalogTest {
     for (String part : List.of("/row/", "/index/")) {
       assertThat(stored(kv, "copy" + part)).isEqualTo(stored(kv, "typed" + part));
     }
+  }
+
+  record Measured(long id, float one, Set<Float> set, Map<Double, Double> map) {}
+
+  @Test
+  void theDigitsThatJava17HasStoredAreNoChangeOfARow(ReplicatedKv kv) {
+    Table.builder("measured", Measured.class, "id", Long.class)
+        .open(kv)
+        .put(new Measured(1, 1e11f, Set.of(1e11f, 2f), Map.of(2e23, 2e23)));
+    Rows rows = Schemas.of(kv).rows("measured");
+    Map<String, Object> fields = rows.list().stream().toList().getFirst().fields();
+    KeyValue entry = stored(kv, "measured/row/").getFirst();
+    String old =
+        new String(entry.value(), UTF_8)
+            .replace("[1.0E11,2.0]", "[2.0,9.9999998E10]")
+            .replace("1.0E11", "9.9999998E10")
+            .replace("2.0E23", "1.9999999999999998E23");
+    assertThat(old).contains(":9.9999998E10", ",9.9999998E10]", "998E23\":1.9999");
+    kv.overlappingMap("measured/row/", Codec.bytes(), Codec.utf8()).put(entry.key(), old);
+
+    Rows.Row row = rows.list().stream().toList().getFirst();
+
+    assertThat(row.fields()).isEqualTo(fields).isEqualTo(rows.draft(row.fields(), row).fields());
   }
 
   private static List<KeyValue> stored(ReplicatedKv kv, String prefix) {

@@ -114,6 +114,10 @@ final class RowConversion {
   private static Object toStoredArray(Shape shape, List<?> input, String path) {
     List<@Nullable Object> elements = new ArrayList<>(input.size());
     input.forEach(each -> elements.add(toStored(requireNonNull(shape.element), each, null, path)));
+    return inOrder(shape, elements);
+  }
+
+  private static Object inOrder(Shape shape, List<@Nullable Object> elements) {
     return Objects.equals(shape.type, "Set")
         ? elements.stream()
             .distinct()
@@ -173,15 +177,15 @@ final class RowConversion {
   }
 
   /**
-   * A stored tree with the newest names and all defaults.
+   * A stored tree with the newest names and all defaults, and one spelling for each value.
    *
    * @throws IllegalArgumentException if it does not fit the shape
    */
   static @Nullable Object fromStored(Shape shape, @Nullable Object stored) {
     Scalar<?> scalar = Scalar.named(requireNonNull(shape.type));
     if (scalar != null && (stored != null || scalar.isPrimitive())) {
-      scalar.fromJson(stored); // checks the value
-      return stored;
+      Object value = scalar.fromJson(stored);
+      return isFloating(scalar) ? scalar.toJson(value) : stored;
     } else if (stored == null) {
       return null;
     }
@@ -189,12 +193,18 @@ final class RowConversion {
     if (element != null && shape.keyType() == null) {
       List<@Nullable Object> elements = new ArrayList<>();
       Json.array(stored).forEach(each -> elements.add(fromStored(element, each)));
-      return elements;
+      return isFloating(Scalar.named(requireNonNull(element.type)))
+          ? inOrder(shape, elements)
+          : elements;
     }
     Map<String, Object> object = Json.object(stored);
     Map<String, Object> shown = new LinkedHashMap<>();
     if (element != null) {
-      object.forEach((key, value) -> shown.put(key, fromStored(element, value)));
+      Scalar<?> keys = requireNonNull(Scalar.named(requireNonNull(shape.keyType())));
+      object.forEach((key, value) ->
+          shown.put(
+              isFloating(keys) ? keys.print(keys.parser().apply(key)) : key,
+              fromStored(element, value)));
     }
     for (Map.Entry<String, Shape> each : shape.fields.entrySet()) {
       Shape field = each.getValue();
@@ -208,6 +218,11 @@ final class RowConversion {
       }
     }
     return shown;
+  }
+
+  /* Rows from Java 17 have other digits for some of these values, such as 9.9999998E10 for 1e11f. */
+  private static boolean isFloating(@Nullable Scalar<?> scalar) {
+    return scalar != null && (scalar.type() == Float.class || scalar.type() == Double.class);
   }
 
   private static String quoted(Object input) {
