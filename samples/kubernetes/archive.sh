@@ -15,7 +15,7 @@ java -Djarmode=tools -jar "$app/notes-1.jar" extract --destination "$app/notes"
 
 # start NUMBER JVM-OPTION
 start() {
-  java -Xmx512m -XX:TieredStopAtLevel=1 "$2" -jar "$app/notes/notes-1.jar" \
+  java --sun-misc-unsafe-memory-access=allow -Xmx512m -XX:TieredStopAtLevel=1 "$2" -jar "$app/notes/notes-1.jar" \
     --spring.config.location=optional:file:/none/ --server.address="$host" --server.port=0 \
     --kvorum.id="n$1" --kvorum.group="n1=$host:7101,n2=$host:7102,n3=$host:7103" \
     --kvorum.data-dir="$work/n$1" --notes.report-every=1s >"$work/$1.log" 2>&1 &
@@ -26,7 +26,7 @@ start() {
 await() {
   for _ in $(seq 300); do
     if grep -q 'Started Notes' "$work/$1.log" &&
-      java -jar "$app/kv.jar" put --at "$host:710$1" key value >"$work/kv.log" 2>&1; then
+      java --sun-misc-unsafe-memory-access=allow -jar "$app/kv.jar" put --at "$host:710$1" key value >"$work/kv.log" 2>&1; then
       return
     fi
     sleep 1

@@ -38,11 +38,11 @@ data:
     networkaddress.cache.negative.ttl=1
   # kubectl exec kv-0 -- sh /config/kv status
   kv: |
-    exec java -Xmx128m -jar /app/kv.jar "$@" --at "$POD_NAME.$DOMAIN:7101" \
+    exec java --sun-misc-unsafe-memory-access=allow -Xmx128m -jar /app/kv.jar "$@" --at "$POD_NAME.$DOMAIN:7101" \
       --tls-cert /tls/tls.crt --tls-key /tls/tls.key --tls-ca /tls/ca.crt
   # kubectl exec kv-0 -- sh /config/kv-bucket backups list s3://BUCKET/PREFIX
   kv-bucket: |
-    printf %s "$BUCKET_SECRET_KEY" | java -Xmx256m -jar /app/kv.jar "$@" \
+    printf %s "$BUCKET_SECRET_KEY" | java --sun-misc-unsafe-memory-access=allow -Xmx256m -jar /app/kv.jar "$@" \
       --s3-endpoint "$BUCKET_ENDPOINT" --s3-region "$BUCKET_REGION" \
       --s3-access-key "$BUCKET_ACCESS_KEY" --s3-secret-key-file /dev/stdin
 ---

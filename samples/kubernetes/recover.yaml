@@ -26,7 +26,7 @@ spec:
             - -c
             - |
               recover() {
-                java -Xmx256m -jar /app/kv.jar recover /data/kv --members "$POD=$POD.$DOMAIN:7101" "$@"
+                java --sun-misc-unsafe-memory-access=allow -Xmx256m -jar /app/kv.jar recover /data/kv --members "$POD=$POD.$DOMAIN:7101" "$@"
               }
               if [ -n "$CLUSTER" ]; then
                 recover --cluster "$CLUSTER" --yes

@@ -21,7 +21,7 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   private final KeyValue stored;
   private final Supplier<V> decoder;
 
-  // Written under this, once. A codec may park, so it runs outside.
+  // Written under this, once. A codec may wait, so it runs outside.
   private volatile @Nullable K key;
   private volatile @Nullable V value;
 

@@ -6,6 +6,7 @@ import static io.kvorum.s3.Nodes.open;
 import static io.kvorum.s3.Nodes.put;
 import static io.kvorum.s3.Nodes.restored;
 import static io.kvorum.s3.Nodes.until;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -92,7 +93,10 @@ class BucketIncidentsTest {
 
   @Test
   void aCutDeleteIsRepeatedAndNoRequestLeavesTheFolder() throws IOException {
-    when(call -> call.is("DELETE_MANY", ""), Fault.CUT_UNDONE);
+    Set<String> tried = ConcurrentHashMap.newKeySet();
+    when(
+        call -> call.is("DELETE_MANY", "") && tried.add(new String(call.body(), UTF_8)),
+        Fault.CUT_UNDONE);
     backUp("one", "two");
     Path pruned = BackupFolder.prune(folder, 1, Duration.ZERO).get(0);
     assertThat(server.items.keySet()).noneMatch(key -> key.contains(pruned.getFileName() + "/"));

@@ -4,16 +4,12 @@ package io.kvorum.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.process.JavaCommand;
+import io.kvorum.testkit.process.Programs;
 import java.io.File;
-import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,61 +24,56 @@ import org.springframework.session.Session;
 @Timeout(300)
 class RollbackTest {
 
-  /** Never collected: unloading their Netty would unregister the native methods of ours. */
-  private static final List<ClassLoader> OLDER_LOADERS = new ArrayList<>();
-
   @TempDir Path dir;
 
   @Test
   @Tag("gate")
-  @SuppressWarnings("unchecked") // Service, of another class loader
   void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
     String released = System.getProperty("kvorum.released", "");
     assumeFalse(released.isEmpty(), "-Dkvorum.released names no folder with released jars");
     Path jars = Path.of(released, "0.10.0");
     assertThat(jars).isDirectoryContaining("glob:**starter*.jar");
-    List<String> properties =
-        List.of(
-            "kvorum.data-dir=" + dir, "kvorum.request-timeout=1m", "kvorum.session.enabled=true");
 
-    assertThat(new Service().apply(properties)).isEqualTo(1);
+    assertThat(Service.logIn(dir.resolve("node").toString())).isEqualTo(1);
 
-    ClassLoader own = Thread.currentThread().getContextClassLoader();
-    ClassLoader older = inFrontOfOurs(jars);
-    OLDER_LOADERS.add(older);
-    try {
-      Thread.currentThread().setContextClassLoader(older);
-      var service =
-          (Function<List<String>, Integer>)
-              older.loadClass(Service.class.getName()).getConstructor().newInstance();
-      assertThat(service.apply(properties)).isEqualTo(2);
-    } finally {
-      Thread.currentThread().setContextClassLoader(own);
-    }
+    // In a JVM of its own, because it has another version of RocksDB.
+    String classPath =
+        jars + File.separator + "*" + File.pathSeparator + System.getProperty("java.class.path");
+    List<String> options = List.of("-XX:TieredStopAtLevel=1", "-cp", classPath);
+    Programs.run(
+        240,
+        new ProcessBuilder(
+            JavaCommand.of(
+                dir, options, Service.class.getName(), List.of(dir.resolve("node").toString()))));
   }
 
-  private static URLClassLoader inFrontOfOurs(Path jars) throws IOException {
-    List<URL> path = new ArrayList<>();
-    for (Path jar : DurableFiles.list(jars)) {
-      path.add(jar.toUri().toURL());
-    }
-    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-      path.add(Path.of(entry).toUri().toURL());
-    }
-    return new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
-  }
+  /** A service with sessions. As a program, it is the previous release, and finds one login. */
+  static final class Service {
 
-  /** Starts with the given properties, logs a user in, and returns how many sessions she has. */
-  public static final class Service implements Function<List<String>, Integer> {
+    private Service() {}
 
-    @Override
-    public Integer apply(List<String> properties) {
+    static void main(String[] arguments) {
+      assertThat(
+              KvorumAutoConfiguration.class
+                  .getProtectionDomain()
+                  .getCodeSource()
+                  .getLocation()
+                  .getPath())
+          .contains("0.10.0");
+      assertThat(logIn(arguments[0])).isEqualTo(2);
+    }
+
+    /** Logs a user in, and returns how many sessions she has. */
+    static int logIn(String dataDir) {
       AtomicInteger count = new AtomicInteger();
       new WebApplicationContextRunner()
           .withConfiguration(
               AutoConfigurations.of(
                   KvorumAutoConfiguration.class, KvorumSessionAutoConfiguration.class))
-          .withPropertyValues(properties.toArray(String[]::new))
+          .withPropertyValues(
+              "kvorum.data-dir=" + dataDir,
+              "kvorum.request-timeout=1m",
+              "kvorum.session.enabled=true")
           .run(context -> {
             FindByIndexNameSessionRepository<?> sessions =
                 context.getBean(FindByIndexNameSessionRepository.class);

@@ -131,7 +131,7 @@ final class ModuleRules {
                               .matches(
                                   "Logger[.](trace|debug|info|warn|error|is[A-Z][a-z]+Enabled)"
                                       + "|I?LoggerFactory[.]get(Logger|ILoggerFactory)"
-                                      + "|Level[.]([A-Z]+|name|ordinal|values)")));
+                                      + "|Level[.]([A-Z]+|name|ordinal|values)|\\w+[.]getClass")));
 
   @ArchTest
   static final ArchRule ONLY_THE_STORE_KNOWS_ROCKSDB =

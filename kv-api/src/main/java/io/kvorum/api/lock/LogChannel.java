@@ -162,12 +162,8 @@ final class LogChannel implements Channel {
       case LeaseStep.Announce announce -> (long) announce.key().length + announce.value().length;
       case LeaseStep.Withdraw withdraw -> (long) withdraw.key().length + withdraw.value().length;
       case LeaseStep.Acquire acquire -> 3L * (acquire.lock().length() + acquire.holder().length());
-      default ->
-          3L
-              * (step instanceof LeaseStep.Keep keep
-                      ? keep.lock()
-                      : ((LeaseStep.Release) step).lock())
-                  .length();
+      case LeaseStep.Keep keep -> 3L * keep.lock().length();
+      case LeaseStep.Release release -> 3L * release.lock().length();
     };
   }
 

@@ -33,7 +33,8 @@ public final class JsonObject {
         yield copy;
       }
       case List<?> list -> list.stream().map(JsonObject::tree).toList();
-      case null, default -> value instanceof Instant ? value.toString() : value;
+      case Instant time -> time.toString();
+      case null, default -> value;
     };
   }
 

@@ -149,12 +149,8 @@ public final class Footprint {
           setExpiry(onePhase.transaction().mutations(), onePhase.transaction().updates());
       case Request.Prepare prepare ->
           setExpiry(prepare.transaction().mutations(), prepare.transaction().updates());
-      default ->
-          !(request instanceof Request.Lease
-              || request instanceof Request.DeletePrefix
-              || request instanceof Request.Clock
-              || request instanceof Request.Watermark
-              || NO_KEY.equals(KINDS.get(request.getClass())));
+      case Request.Lease _, Request.DeletePrefix _, Request.Clock _, Request.Watermark _ -> false;
+      default -> !NO_KEY.equals(KINDS.get(request.getClass()));
     };
   }
 

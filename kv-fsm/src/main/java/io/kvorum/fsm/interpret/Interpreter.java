@@ -215,9 +215,8 @@ public final class Interpreter {
         }
         case Request.ReadLeaseHolders holders ->
             HoldersRecord.replace(batch, holders, position.term(), now);
-        case Request.Fence _ ->
-            // as the outcome of its sequence it does what it is for
-            new Outcome.Fenced();
+        // As the outcome of its sequence it does what it is for.
+        case Request.Fence _ -> new Outcome.Fenced();
         default ->
             throw new IllegalArgumentException(
                 "internal error: a request is nested inside another request: " + request);

@@ -59,7 +59,9 @@ final class VirtualThreads implements Executor, AutoCloseable {
     assertThat(stacks.removeIf(stack -> stack.contains(CONTROL)))
         .as("the control is recorded")
         .isTrue();
-    // The JVM pins a thread that loads or initialises a class, once.
+    // The JVM pins a thread that loads or initialises a class, once. A thread that waits for such a
+    // class is stopped by the JVM, and not in a method of the JDK.
+    stacks.removeIf(stack -> !stack.startsWith("\njava."));
     stacks.removeIf(stack -> stack.contains("<clinit>") || stack.contains(".loadClass:"));
     assertThat(stacks).as("pinned parks").isEmpty();
   }

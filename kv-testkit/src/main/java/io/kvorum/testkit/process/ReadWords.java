@@ -15,7 +15,8 @@ final class ReadWords {
       case ReadOptions.AtLeast read -> "at-least:" + read.commitTs();
       case ReadOptions.At read -> "at:" + read.timestamp();
       case ReadOptions.Stale read -> "stale:" + read.maxAge().toMillis();
-      default -> options instanceof ReadOptions.Lease ? "lease" : "linearizable";
+      case ReadOptions.Lease _ -> "lease";
+      case ReadOptions.Linearizable _ -> "linearizable";
     };
   }
 

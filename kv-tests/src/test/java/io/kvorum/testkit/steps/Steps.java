@@ -80,7 +80,8 @@ final class Steps {
         yield part.getSnapshotChunk().getRequestIndex() == 0 ? "the first part" : "a further part";
       }
       case PeerRequest.HandshakeRequest _ -> "the greeting";
-      default -> request instanceof PeerRequest.AddMember ? "the request to join" : null;
+      case PeerRequest.AddMember _ -> "the request to join";
+      default -> null;
     };
   }
 

@@ -3,12 +3,10 @@ package io.kvorum.api.internal.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.security.PrivilegedAction;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import javax.security.auth.Subject;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
 
 class DaemonsTest {
 
@@ -40,13 +38,10 @@ class DaemonsTest {
   }
 
   @Test
-  @EnabledForJreRange(maxVersion = 22, disabledReason = "later JDKs refuse getSubject")
-  @SuppressWarnings({"removal", "deprecation"})
   void aThreadDoesNotRunAsTheSubjectOfItsCreator() throws Exception {
-    Callable<Boolean> hasSubject =
-        () -> Subject.getSubject(java.security.AccessController.getContext()) != null;
-    PrivilegedAction<FutureTask<Boolean>> ask = () -> inDaemon(hasSubject);
+    Callable<Boolean> hasSubject = () -> Subject.current() != null;
 
-    assertThat(Subject.doAs(new Subject(), ask).get()).isFalse();
+    assertThat(Subject.callAs(new Subject(), hasSubject)).isTrue();
+    assertThat(Subject.callAs(new Subject(), () -> inDaemon(hasSubject)).get()).isFalse();
   }
 }

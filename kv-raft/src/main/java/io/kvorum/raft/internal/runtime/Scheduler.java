@@ -268,9 +268,13 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return Thread.currentThread() instanceof FastThreadLocalThread;
   }
 
-  /** Runs a task that may wait for a disk: in this thread, unless it is an event loop. */
+  /**
+   * Runs a task that may wait for a disk, or for a monitor of Ratis: in this thread, unless it is
+   * an event loop or a virtual thread. After a wait, a virtual thread needs a free carrier, and the
+   * node's own threads would wait behind it.
+   */
   public void offEventLoop(Runnable task) {
-    if (isOnEventLoop()) {
+    if (isOnEventLoop() || Thread.currentThread().isVirtual()) {
       try {
         upkeep.execute(task);
         return;

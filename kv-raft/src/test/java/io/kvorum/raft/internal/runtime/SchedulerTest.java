@@ -50,6 +50,19 @@ class SchedulerTest {
   }
 
   @Test
+  void onlyAPlatformThreadRunsATaskThatMayWaitItself() {
+    CompletableFuture<Thread> ofPlatform = new CompletableFuture<>();
+    CompletableFuture<Thread> ofVirtual = new CompletableFuture<>();
+
+    scheduler.offEventLoop(() -> ofPlatform.complete(Thread.currentThread()));
+    Thread.startVirtualThread(
+        () -> scheduler.offEventLoop(() -> ofVirtual.complete(Thread.currentThread())));
+
+    assertThat(ofPlatform).isCompletedWithValue(Thread.currentThread());
+    assertThat(ofVirtual.join().isVirtual()).isFalse();
+  }
+
+  @Test
   void aTaskThatThrowsIsLoggedOnceAMinuteAndRunAgain() {
     AtomicInteger runs = new AtomicInteger();
     scheduler.every(

@@ -74,8 +74,8 @@ final class StagedWrite {
       }
       case Request.OnePhase one -> longestValue(one.transaction().mutations());
       case Request.Prepare prepare -> longestValue(prepare.transaction().mutations());
-      default ->
-          request instanceof Request.Received received ? longestValue(received.mutations()) : 0;
+      case Request.Received received -> longestValue(received.mutations());
+      default -> 0;
     };
   }
 

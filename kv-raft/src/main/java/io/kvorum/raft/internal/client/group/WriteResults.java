@@ -72,9 +72,8 @@ public final class WriteResults {
       case Outcome.SessionUnknown _, Outcome.SequenceForgotten _ -> new RequestOutcome.Forgotten();
       case Outcome.Fenced _ -> new RequestOutcome.NeverApplied();
       case Outcome.Duplicate duplicate -> of(duplicate.position(), duplicate.earlier());
-      case Outcome.Invalid invalid ->
-          // of the question
-          throw new InvalidArgumentException(invalid.why());
+      // The question is invalid, not the write.
+      case Outcome.Invalid invalid -> throw new InvalidArgumentException(invalid.why());
       default ->
           throw new KvException("internal error: unexpected response to outcomeOf: " + answer);
     };

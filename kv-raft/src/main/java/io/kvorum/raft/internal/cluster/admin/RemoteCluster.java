@@ -106,7 +106,7 @@ public final class RemoteCluster implements AutoCloseable {
 
   // written under mutex
 
-  /* A ConcurrentHashMap would dial inside a monitor. */
+  /* A ConcurrentHashMap must not compute for as long as a dial. */
   private final Map<String, RemoteGroup> additional = new ConcurrentSkipListMap<>();
   private volatile @Nullable RemoteGroup first;
   private volatile @Nullable CatalogRoutes routes;

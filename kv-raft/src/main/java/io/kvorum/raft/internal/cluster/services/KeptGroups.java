@@ -35,7 +35,7 @@ public final class KeptGroups implements GroupsArchiver.Groups {
   private final @Nullable Path folder;
   private final Duration timeout;
 
-  /* A ConcurrentHashMap would dial inside a monitor. */
+  /* A ConcurrentHashMap must not compute for as long as a dial. */
   private final Map<String, Archivable> remote = new ConcurrentSkipListMap<>();
   private @Nullable Set<String> last; // the result of names()
 

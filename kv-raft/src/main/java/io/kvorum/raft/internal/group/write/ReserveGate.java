@@ -69,14 +69,9 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
           areDeletes(write.mutations(), deleted) && areConditionalDeletes(write.updates(), deleted);
       case Request.OnePhase one -> onlyDeletes(one.transaction(), deleted);
       case Request.Prepare prepare -> onlyDeletes(prepare.transaction(), deleted);
-      default ->
-          Urgency.isUrgent(request)
-              || request instanceof Request.Decide
-              || request instanceof Request.AbortUpload
-              || request instanceof Request.Fence
-              || request instanceof Request.OpenSession
-              || request instanceof Request.KeepAlive
-              || request instanceof Request.CloseSession;
+      case Request.Decide _, Request.AbortUpload _, Request.Fence _ -> true;
+      case Request.OpenSession _, Request.KeepAlive _, Request.CloseSession _ -> true;
+      default -> Urgency.isUrgent(request);
     };
   }
 

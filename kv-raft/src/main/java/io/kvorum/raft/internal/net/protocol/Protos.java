@@ -61,10 +61,9 @@ public final class Protos {
       case ReadOptions.Stale stale ->
           read.setConsistency(Consistency.STALE)
               .setValue(TimeUnit.MILLISECONDS.convert(stale.maxAge()));
-      default ->
-          options instanceof ReadOptions.Lease
-              ? read.setConsistency(Consistency.LEASE)
-              : read.setIsDefault(ReadKind.of(options) == ReadKind.DEFAULT);
+      case ReadOptions.Lease _ -> read.setConsistency(Consistency.LEASE);
+      case ReadOptions.Linearizable _ ->
+          read.setIsDefault(ReadKind.of(options) == ReadKind.DEFAULT);
     };
   }
 

@@ -24,7 +24,8 @@ public enum ReadKind {
       case ReadOptions.Linearizable _ -> DefaultRead.is(options) ? DEFAULT : LINEARIZABLE;
       case ReadOptions.Lease _ -> LEASE;
       case ReadOptions.AtLeast _ -> AT_LEAST;
-      default -> options instanceof ReadOptions.At ? AT : STALE;
+      case ReadOptions.At _ -> AT;
+      case ReadOptions.Stale _ -> STALE;
     };
   }
 

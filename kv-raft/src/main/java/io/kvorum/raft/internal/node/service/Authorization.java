@@ -48,25 +48,23 @@ record Authorization(Identities members, Identities nodes) {
 
   private static boolean hasRight(PeerRequest request, PeerIdentity sender) {
     return switch (request) {
-      case PeerRequest.AskMembers _, PeerRequest.AskNodeStatus _ ->
-          // by these a replica learns that it was removed
-          true;
+      // By these a replica learns that it was removed.
+      case PeerRequest.AskMembers _, PeerRequest.AskNodeStatus _ -> true;
+      // A newcomer catches up by them.
       case PeerRequest.Clock _, PeerRequest.FetchBlob _ ->
-          // a newcomer catches up by them
           sender.may(Right.READ) || sender.may(Right.JOIN);
-      case PeerRequest.CloseTimestamp _ ->
-          // it names no time
-          sender.may(Right.READ);
+      // It names no time.
+      case PeerRequest.CloseTimestamp _ -> sender.may(Right.READ);
       case PeerRequest.AddMember add -> sender.may(Right.ADMIN) || sender.mayJoinAt(add.address());
       case PeerRequest.RemoveMember _, PeerRequest.Transfer _ -> sender.may(Right.ADMIN);
       case PeerRequest.Turn _, PeerRequest.StoreBlob _, PeerRequest.HoldsBlobs _ ->
           sender.may(Right.WRITE);
-      case PeerRequest.SubmitAll _ ->
-          // each of its commands is dispatched, and so checked, as a Submit
-          true;
+      // Each of its commands is dispatched, and so checked, as a Submit.
+      case PeerRequest.SubmitAll _ -> true;
       case PeerRequest.Submit submit ->
           sender.may(Right.READ) && maySubmit(submit.command(), sender);
-      default -> request instanceof PeerRequest.Call call && sender.may(rightFor(call.call()));
+      case PeerRequest.Call call -> sender.may(rightFor(call.call()));
+      default -> false;
     };
   }
 
