@@ -211,7 +211,7 @@ public final class Mutants {
         first--;
       }
       return source.subList(first, line).stream()
-          .anyMatch(text -> text.matches(".* unused\\w* =.*"));
+          .anyMatch(text -> text.matches(".* (_|unused\\w*) =.*"));
     }
 
     @Override
