@@ -46,9 +46,9 @@ class BackgroundWorkTest {
 
   @Test
   void flushesAndCheckpointsDoNotWaitForMergesOfOtherDatabases() throws Exception {
-    try (SlowMerge first = new SlowMerge(dir.resolve("other-1"));
-        SlowMerge second = new SlowMerge(dir.resolve("other-2"));
-        RocksMvccStore store = RocksMvccStore.open(dir.resolve("store"), OPTIONS)) {
+    try (RocksMvccStore store = RocksMvccStore.open(dir.resolve("store"), OPTIONS);
+        SlowMerge first = new SlowMerge(dir.resolve("other-1"));
+        SlowMerge second = new SlowMerge(dir.resolve("other-2"))) {
       for (int i = 1; i <= FILES_THAT_WAIT + 5; i++) {
         write(store, i);
         LogPosition written = new LogPosition(1, i);
@@ -151,14 +151,16 @@ class BackgroundWorkTest {
       db = RocksDB.open(options.setRateLimiter(limiter), dir.toString());
       CountDownLatch begun = new CountDownLatch(1);
       merge =
-          CompletableFuture.runAsync(() -> {
-            begun.countDown();
-            try {
-              db.compactRange();
-            } catch (RocksDBException e) {
-              // the close ends it
-            }
-          });
+          CompletableFuture.runAsync(
+              () -> {
+                begun.countDown();
+                try {
+                  db.compactRange();
+                } catch (RocksDBException e) {
+                  // the close ends it
+                }
+              },
+              Thread.ofPlatform()::start);
       begun.await();
       Awaitility.await().until(() -> db.getLongProperty("rocksdb.num-running-compactions") > 0);
     }
