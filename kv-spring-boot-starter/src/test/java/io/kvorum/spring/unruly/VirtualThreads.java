@@ -54,14 +54,14 @@ final class VirtualThreads implements Executor, AutoCloseable {
     Set<String> stacks =
         RecordingFile.readAllEvents(file).stream()
             .filter(event -> event.getEventType().getName().equals(PINNED))
+            // The JVM's own waits for a class have other operations.
+            .filter(event -> "LockSupport.park".equals(event.getString("blockingOperation")))
             .map(VirtualThreads::stackOf)
             .collect(Collectors.toSet());
     assertThat(stacks.removeIf(stack -> stack.contains(CONTROL)))
         .as("the control is recorded")
         .isTrue();
-    // The JVM pins a thread that loads or initialises a class, once. A thread that waits for such a
-    // class is stopped by the JVM, and not in a method of the JDK.
-    stacks.removeIf(stack -> !stack.startsWith("\njava."));
+    // The JVM pins a thread that loads or initialises a class, once.
     stacks.removeIf(stack -> stack.contains("<clinit>") || stack.contains(".loadClass:"));
     assertThat(stacks).as("pinned parks").isEmpty();
   }
