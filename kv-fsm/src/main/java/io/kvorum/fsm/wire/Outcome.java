@@ -13,6 +13,34 @@ import org.jspecify.annotations.Nullable;
 /** The outcome of one request: the same value on every replica. */
 public sealed interface Outcome {
 
+  /** Whether the request has certainly not written its keys, and never will. */
+  default boolean isRefusal() {
+    return switch (this) {
+      case Committed _,
+          Updated _,
+          Prepared _,
+          AlreadyCommitted _,
+          Leased _,
+          SessionUnknown _,
+          SequenceForgotten _ ->
+          false;
+      case Unmet _,
+          Conflict _,
+          Invalid _,
+          Locked _,
+          NotHeld _,
+          Aborted _,
+          AlreadyAborted _,
+          NotPrepared _,
+          StartTooOld _,
+          Fenced _,
+          UploadUnknown _,
+          UploadsOpen _ ->
+          true;
+      case Duplicate duplicate -> duplicate.earlier().isRefusal();
+    };
+  }
+
   /** The request was carried out, at this commit timestamp. */
   record Committed(long commitTs) implements Outcome {}
 

@@ -58,7 +58,8 @@ public final class CallerThread implements UserCode {
         Runnable step =
             steps.poll(deadline.remainingNanos() + Waiting.GRACE_NANOS, TimeUnit.NANOSECONDS);
         if (step == null) {
-          throw late.apply("there was no answer before the deadline", null);
+          return Waiting.lastAnswer(
+              call, late.apply("there was no answer before the deadline", null), deadline);
         }
         step.run();
       } catch (InterruptedException e) {

@@ -6,7 +6,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -19,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class Waiting {
 
   /* The futures keep the deadline themselves; this is only so that no bug waits for ever. */
-  static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long GRACE_SECONDS = 2;
 
-  private static final Duration LAST_ANSWER = Duration.ofMillis(250);
+  static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(GRACE_SECONDS);
 
   private Waiting() {}
 
@@ -47,17 +46,16 @@ public final class Waiting {
     }
   }
 
-  /*
-   * A write may have been answered just before it was given up. Its outcome record then forgets it,
-   * so outcomeOf could not tell the caller, but the answer is about to arrive.
+  /**
+   * Ends a wait that was given up. A write may have committed just before. Its outcome record then
+   * forgets it, so outcomeOf could not tell the caller, but the answer is about to arrive.
    */
-  private static <T> T lastAnswer(CompletableFuture<T> future, KvException end, Deadline deadline) {
-    if (end instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()) {
-      Deadline soon = deadline.ticker().deadline(LAST_ANSWER);
-      if (Blocking.despiteInterrupts(() -> Blocking.isDoneWithin(future, soon.remainingNanos()))
-          && !future.isCompletedExceptionally()) {
-        return Blocking.join(future);
-      }
+  static <T> T lastAnswer(CompletableFuture<T> future, KvException end, Deadline deadline) {
+    if (end instanceof OutcomeUnknownException unknown
+        && unknown.requestId().isPresent()
+        && untilDone(future, GRACE_SECONDS, deadline.ticker())
+        && !future.isCompletedExceptionally()) {
+      return Blocking.join(future);
     }
     throw end;
   }

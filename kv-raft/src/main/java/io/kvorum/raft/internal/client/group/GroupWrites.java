@@ -199,7 +199,7 @@ public final class GroupWrites {
   }
 
   public Submitted submit(Request request, ByteString encoded, Deadline deadline) {
-    PendingWrite write = carryOut(request, encoded, false, deadline);
+    PendingWrite write = carryOut(request, encoded, false, null, deadline);
     return new Submitted(deadline, write::giveUp, write.reply().thenApply(this::committed));
   }
 
@@ -228,24 +228,40 @@ public final class GroupWrites {
    * outcome of any kind, or fails as {@link Submitter#write} does.
    */
   public PendingWrite carryOut(Request request, Deadline deadline) {
+    return carryOut(request, null, deadline);
+  }
+
+  /**
+   * As {@link #carryOut(Request, Deadline)}.
+   *
+   * @param callInDoubt see {@link Submitter#write(ByteString, Submitter.Condition, boolean,
+   *     CompletableFuture, Deadline)}
+   */
+  public PendingWrite carryOut(
+      Request request, @Nullable CompletableFuture<Boolean> callInDoubt, Deadline deadline) {
     // Encoded now: the caller may change its arrays later.
-    return carryOut(request, Commands.request(request), false, deadline);
+    return carryOut(request, Commands.request(request), false, callInDoubt, deadline);
   }
 
   /** As {@link #carryOut}, for a body that can run again: a mere prediction may refuse its run. */
-  public PendingWrite commitRun(Request.OnePhase run, Deadline deadline) {
-    return carryOut(run, Commands.request(run), true, deadline);
+  public PendingWrite commitRun(
+      Request.OnePhase run, @Nullable CompletableFuture<Boolean> callInDoubt, Deadline deadline) {
+    return carryOut(run, Commands.request(run), true, callInDoubt, deadline);
   }
 
   private PendingWrite carryOut(
-      Request request, ByteString encoded, boolean isRun, Deadline deadline) {
+      Request request,
+      ByteString encoded,
+      boolean isRun,
+      @Nullable CompletableFuture<Boolean> callInDoubt,
+      Deadline deadline) {
     if (StagedWrite.isNeeded(request, encoded, limits)) {
       return new StagedWrite(
               submitter, limits, encoded, request instanceof Request.Received, deadline)
-          .begin(conditionOf(request));
+          .begin(conditionOf(request), callInDoubt);
     }
     boolean mayBeRefused = isRun || !(request instanceof Request.OnePhase);
-    return submitter.write(encoded, conditionOf(request), mayBeRefused, deadline);
+    return submitter.write(encoded, conditionOf(request), mayBeRefused, callInDoubt, deadline);
   }
 
   /** See {@link GroupClient#urgently}. */

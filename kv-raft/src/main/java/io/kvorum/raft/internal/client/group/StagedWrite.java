@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request that is longer than a log entry of its group. Its bytes go into an upload, one entry at
@@ -87,7 +88,8 @@ final class StagedWrite {
   }
 
   /** Starts the write; call once. Throws and ends as {@link Submitter#write}. */
-  PendingWrite begin(Submitter.Condition condition) {
+  PendingWrite begin(
+      Submitter.Condition condition, @Nullable CompletableFuture<Boolean> callInDoubt) {
     Submitter.checkLength(request.size() + CommandPart.NUMBER_BYTES, limits.writeBytes());
     PendingWrite write =
         submitter.writeAfter(
@@ -96,6 +98,7 @@ final class StagedWrite {
                 CompletableFuture.completedFuture(condition)
                     .thenCompose(first -> send(0, 0, first))
                     .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e))),
+            callInDoubt,
             deadline);
     CompletableFuture<Reply> _ =
         write

@@ -60,7 +60,9 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
    */
   public GroupWrites.Submitted commitAlone(
       TransactionRequest request, Consumer<Outcome> ended, Deadline deadline) {
-    PendingWrite write = group.writes().commitRun(new Request.OnePhase(request), deadline);
+    CompletableFuture<Boolean> inDoubt =
+        open.deferredKeys().isEmpty() ? null : new CompletableFuture<>();
+    PendingWrite write = group.writes().commitRun(new Request.OnePhase(request), inDoubt, deadline);
     CompletableFuture<Commit> commit =
         write
             .reply()
@@ -68,16 +70,17 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
               ended.accept(reply.outcomes().get(0));
               return group.writes().committed(reply);
             });
-    return open.deferredKeys().isEmpty()
+    return inDoubt == null
         ? new GroupWrites.Submitted(deadline, write::giveUp, commit)
-        : withNumbers(write, commit, deadline);
+        : withNumbers(write, commit, inDoubt, deadline);
   }
 
   /* A caller that gets no numbers is in doubt, so the outcome record keeps the outcome until then. */
   private GroupWrites.Submitted withNumbers(
-      PendingWrite write, CompletableFuture<Commit> commit, Deadline deadline) {
-    CompletableFuture<Boolean> inDoubt = new CompletableFuture<>();
-    write.keepOutcome(inDoubt);
+      PendingWrite write,
+      CompletableFuture<Commit> commit,
+      CompletableFuture<Boolean> inDoubt,
+      Deadline deadline) {
     PendingWrite.GiveUp giveUp =
         (why, cause) -> {
           inDoubt.complete(true);

@@ -17,7 +17,6 @@ final class DelayedWrite implements PendingWrite {
 
   // guarded by mutex
   private @Nullable PendingWrite submitted;
-  private @Nullable CompletableFuture<Boolean> callInDoubt;
 
   /**
    * @param condition when it fails, the write ends with its failure
@@ -40,20 +39,7 @@ final class DelayedWrite implements PendingWrite {
         return reply;
       }
       submitted = submit.get();
-      if (callInDoubt != null) {
-        submitted.keepOutcome(callInDoubt);
-      }
       return submitted.reply();
-    }
-  }
-
-  @Override
-  public void keepOutcome(CompletableFuture<Boolean> inDoubt) {
-    synchronized (mutex) {
-      callInDoubt = inDoubt;
-      if (submitted != null) {
-        submitted.keepOutcome(inDoubt);
-      }
     }
   }
 
@@ -68,9 +54,7 @@ final class DelayedWrite implements PendingWrite {
       if (submitted != null) {
         return submitted.giveUp(why, cause);
       }
-      KvException end =
-          new UnavailableException(
-              why + "; the write was not proposed to the group, so nothing was written", cause);
+      KvException end = new UnavailableException(why + "; nothing was written", cause);
       reply.completeExceptionally(end);
       return end;
     }

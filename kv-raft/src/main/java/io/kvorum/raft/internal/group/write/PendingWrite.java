@@ -24,12 +24,4 @@ public interface PendingWrite {
    * @return the exception for its caller
    */
   KvException giveUp(String why, @Nullable Throwable cause);
-
-  /**
-   * For a write that is a step of a longer call: the session keeps its outcome until that call has
-   * ended, and for good if the call ends in doubt. Has no effect once the outcome has come.
-   *
-   * @param inDoubt must complete, and not fail
-   */
-  void keepOutcome(CompletableFuture<Boolean> inDoubt);
 }

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * attempt that was given up can still bring the outcome; (2) the result is UnavailableException, or
  * a refusal before the log, only if the command is in no log and never will be; (3) a command that
  * may be in a log is tried again only with its number, or if it does no harm twice; (4) the command
- * counts as in flight until it is settled and no attempt is under way.
+ * counts as in flight until it is settled and no attempt is under way; (5) a caller that gives up
+ * is left in doubt only if the session keeps the outcome, or a commit is about to be reported.
  */
 final class Submission extends OpenCalls.Call implements PendingWrite {
 
@@ -73,6 +74,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private final ByteString content;
   private final Submitter.Condition condition;
   private final long firstSendBy;
+  private final @Nullable CompletableFuture<Boolean> callInDoubt;
   private final Deadline deadline;
   private final Runnable left;
   private final SubmissionState progress = new SubmissionState();
@@ -82,7 +84,6 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       // An event class costs the first write of a JVM 250 classes, also without a recording.
       Platform.HAS_FLIGHT_RECORDER && FlightRecorder.isInitialized() ? WriteEvent.begun() : null;
   private final long begun;
-  private volatile @Nullable CompletableFuture<Boolean> callInDoubt;
   private volatile @Nullable KvException unmet; // of the condition, at the last attempt
   private volatile long newsSeen; // before the last attempt
   private @Nullable EntryTimes entry; // of the thread that settles it
@@ -90,6 +91,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /**
    * @param content a request if it is to be numbered, else a command
    * @param firstSendBy see {@link Arbiter#admit}
+   * @param callInDoubt see {@link Submitter#write(ByteString, Submitter.Condition, boolean,
+   *     CompletableFuture, Deadline)}
    * @param left called once, when the command is not in flight any more
    */
   Submission(
@@ -98,6 +101,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       ByteString content,
       Submitter.Condition condition,
       long firstSendBy,
+      @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline,
       Runnable left) {
     this.submitter = submitter;
@@ -105,6 +109,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     this.content = content;
     this.condition = condition;
     this.firstSendBy = firstSendBy;
+    this.callInDoubt = callInDoubt;
     this.deadline = deadline;
     this.left = left;
     this.begun = submitter.scheduler().nanos();
@@ -113,11 +118,6 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   @Override
   public CompletableFuture<Reply> reply() {
     return result;
-  }
-
-  @Override
-  public void keepOutcome(CompletableFuture<Boolean> inDoubt) {
-    callInDoubt = inDoubt;
   }
 
   /** The other kinds have shortcuts, and can pass while the ordinary ones are stuck. */
@@ -374,7 +374,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       expired(attempt);
     } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
       unknown("the outcome of the write is no longer recorded in its session", null);
-    } else if (progress.settle()) {
+    } else if (progress.settleWith(outcome.isRefusal())) {
       entry = attempt.entry();
       settle(
           kind == Kind.NUMBERED && outcome instanceof Outcome.Duplicate duplicate
@@ -434,11 +434,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   @Override
   public KvException giveUp(String why, @Nullable Throwable cause) {
-    return end(
-        new UnavailableException(
-            why + "; the write was not proposed to the group, so nothing was written", cause),
-        why,
-        cause);
+    return end(new UnavailableException(why + "; nothing was written", cause), why, cause);
   }
 
   @Override
@@ -455,10 +451,10 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     var _ = end(ifNowhere, cause + MAY_COMMIT, null);
   }
 
-  /* Ends the call as never proposed if that is certain, else with an unknown outcome. */
+  /* Ends the call as without effect if that is certain, else with an unknown outcome. */
   private KvException end(KvException ifNowhere, String why, @Nullable Throwable cause) {
     boolean first = progress.settle(); // first: no attempt can begin afterwards
-    KvException error = progress.mayBeInLog() ? unknownOutcome(why, cause) : ifNowhere;
+    KvException error = progress.mayTakeEffect() ? unknownOutcome(why, cause) : ifNowhere;
     if (first) {
       settle(null, error);
     }
@@ -489,7 +485,6 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void settle(@Nullable Reply reply, @Nullable RuntimeException error) {
-
     SequenceNumber ticket = progress.ticket();
     if (ticket == null) {
       // Nothing to give back.
@@ -518,13 +513,12 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void answered(SequenceNumber ticket) {
-    CompletableFuture<Boolean> call = callInDoubt;
-    if (call == null) {
+    if (callInDoubt == null) {
       ticket.session().answered(ticket);
       return;
     }
     CompletableFuture<Void> _ =
-        call.thenAccept(isInDoubt -> {
+        callInDoubt.thenAccept(isInDoubt -> {
           if (isInDoubt) {
             ticket.session().inDoubt(ticket);
           } else {

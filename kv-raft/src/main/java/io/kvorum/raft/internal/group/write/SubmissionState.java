@@ -23,6 +23,7 @@ final class SubmissionState {
   private boolean begun; // the current attempt
   private boolean doubt; // an earlier attempt may be in a log
   private boolean settled;
+  private boolean refused; // by the state machine
   private String problem = "the leader did not answer";
   private int retries;
 
@@ -127,6 +128,17 @@ final class SubmissionState {
 
   synchronized boolean mayBeInLog() {
     return doubt || begun;
+  }
+
+  synchronized boolean mayTakeEffect() {
+    return mayBeInLog() && !refused;
+  }
+
+  /** As {@link #settle}, with the verdict of the state machine. */
+  synchronized boolean settleWith(boolean isRefusal) {
+    boolean first = settle();
+    refused |= first && isRefusal;
+    return first;
   }
 
   /** Settles the submission; false if it was settled before. */

@@ -128,19 +128,26 @@ public final class Submitter {
    * @throws io.kvorum.api.OverloadedException if too much is under way
    */
   public PendingWrite write(ByteString request, Condition condition, Deadline deadline) {
-    return write(request, condition, true, deadline);
+    return write(request, condition, true, null, deadline);
   }
 
   /**
    * As {@link #write(ByteString, Condition, Deadline)}.
    *
    * @param mayBeRefused false: a transaction goes to the log, whatever the {@link Arbiter} predicts
+   * @param callInDoubt for a write that is a step of a longer call: the session keeps its outcome
+   *     until this completes, and for good if with true. It must complete, and not fail
    */
   public PendingWrite write(
-      ByteString request, Condition condition, boolean mayBeRefused, Deadline deadline) {
+      ByteString request,
+      Condition condition,
+      boolean mayBeRefused,
+      @Nullable CompletableFuture<Boolean> callInDoubt,
+      Deadline deadline) {
     int bytes = request.size() + CommandPart.NUMBER_BYTES;
     long sender = mayBeRefused ? arbiter.process() : Arbiter.SENT_BEFORE;
-    return admit(Submission.Kind.NUMBERED, request, bytes, condition, sender, deadline);
+    return admit(
+        Submission.Kind.NUMBERED, request, bytes, condition, sender, callInDoubt, deadline);
   }
 
   /**
@@ -151,12 +158,16 @@ public final class Submitter {
    * @param heldBytes of memory that the write takes while it waits
    */
   public PendingWrite writeAfter(
-      long heldBytes, Supplier<CompletableFuture<ByteString>> request, Deadline deadline) {
+      long heldBytes,
+      Supplier<CompletableFuture<ByteString>> request,
+      @Nullable CompletableFuture<Boolean> callInDoubt,
+      Deadline deadline) {
     delayed.enter(heldBytes);
     CompletableFuture<ByteString> known =
         request.get().whenComplete((bytes, error) -> delayed.leave(heldBytes));
     return new DelayedWrite(
-        known.thenAccept(bytes -> {}), () -> write(Blocking.join(known), Condition.NONE, deadline));
+        known.thenAccept(bytes -> {}),
+        () -> write(Blocking.join(known), Condition.NONE, true, callInDoubt, deadline));
   }
 
   /**
@@ -185,6 +196,7 @@ public final class Submitter {
             command.size(),
             Condition.NONE,
             Arbiter.SENT_BEFORE,
+            null,
             deadline)
         .reply();
   }
@@ -204,6 +216,7 @@ public final class Submitter {
               command.size(),
               Condition.NONE,
               firstSendBy,
+              null,
               deadline)
           .reply();
     } catch (OverloadedException | DiskFullException e) {
@@ -255,6 +268,7 @@ public final class Submitter {
       int commandBytes,
       Condition condition,
       long firstSendBy,
+      @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
     checkLength(commandBytes, maxCommandBytes);
     Supplier<KvException> reason = stopped;
@@ -270,6 +284,7 @@ public final class Submitter {
             content,
             condition,
             firstSendBy,
+            callInDoubt,
             deadline,
             () -> inFlight.leave(commandBytes)));
   }
@@ -282,7 +297,8 @@ public final class Submitter {
   private CompletableFuture<Reply> beside(
       Submission.Kind kind, ByteString command, Condition condition, Deadline deadline) {
     return start(
-            new Submission(this, kind, command, condition, Arbiter.SENT_BEFORE, deadline, () -> {}))
+            new Submission(
+                this, kind, command, condition, Arbiter.SENT_BEFORE, null, deadline, () -> {}))
         .reply();
   }
 

@@ -27,9 +27,6 @@ final class DelayedWriteTest {
     submitted++;
     return new PendingWrite() {
       @Override
-      public void keepOutcome(CompletableFuture<Boolean> inDoubt) {}
-
-      @Override
       public CompletableFuture<Reply> reply() {
         return reply;
       }

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.DiskFullException;
+import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
@@ -94,14 +96,15 @@ final class SubmitterTest {
   void onlySoManyWritesWaitForACondition() {
     CompletableFuture<ByteString> condition = new CompletableFuture<>();
     for (int i = 0; i < 10; i++) {
-      assertThat(submitter.writeAfter(1, () -> condition, deadline()).reply()).isNotDone();
+      assertThat(submitter.writeAfter(1, () -> condition, null, deadline()).reply()).isNotDone();
     }
-    assertThatThrownBy(() -> submitter.writeAfter(1, () -> condition, deadline()))
+    assertThatThrownBy(() -> submitter.writeAfter(1, () -> condition, null, deadline()))
         .isInstanceOf(OverloadedException.class);
     assertThat(submitter.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
 
     condition.completeExceptionally(new IllegalStateException("it never comes true"));
-    assertThat(submitter.writeAfter(1, CompletableFuture::new, deadline()).reply()).isNotDone();
+    assertThat(submitter.writeAfter(1, CompletableFuture::new, null, deadline()).reply())
+        .isNotDone();
   }
 
   @Test
@@ -152,9 +155,47 @@ final class SubmitterTest {
         .isCompletedWithValueMatching(reply -> reply.outcomes().get(0) instanceof Outcome.Conflict);
   }
 
+  /* The session forgets an outcome that has come, so outcomeOf could not help the caller. */
+  @Test
+  void aCallerThatGivesUpJustAfterARefusalIsNotInDoubt() {
+    for (Outcome refusal :
+        List.of(
+            new Outcome.NotHeld(new byte[1]),
+            new Outcome.Conflict(ConflictKind.READ, new byte[1]),
+            new Outcome.Duplicate(new Outcome.Fenced(), new LogPosition(1, 2)))) {
+      assertThat(givenUpAfter(refusal))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContaining("nothing was written");
+    }
+  }
+
+  @Test
+  void aCallerThatGivesUpJustAfterACommitIsNotToldThatNothingWasWritten() {
+    for (Outcome commit :
+        List.of(
+            new Outcome.Committed(8),
+            new Outcome.Updated(8, true, List.of()),
+            new Outcome.Duplicate(new Outcome.Committed(8), new LogPosition(1, 2)))) {
+      assertThat(givenUpAfter(commit)).isInstanceOf(OutcomeUnknownException.class);
+    }
+  }
+
+  private KvException givenUpAfter(Outcome outcome) {
+    leads = true;
+    proposed.clear();
+    PendingWrite write = run(withFreeBytes(1L << 40), "aa");
+    apply(0); // opens the session
+    apply(1, outcome);
+    assertThat(write.reply()).isCompleted();
+    return write.giveUp("interrupted", null);
+  }
+
   private void apply(int entry) {
-    Reply reply =
-        new Reply(new LogPosition(1, 2 + entry), false, List.of(new Outcome.Committed(7)));
+    apply(entry, new Outcome.Committed(7));
+  }
+
+  private void apply(int entry, Outcome outcome) {
+    Reply reply = new Reply(new LogPosition(1, 2 + entry), false, List.of(outcome));
     proposed.get(entry).entry().pass();
     proposed.get(entry).reply().complete(reply);
   }

@@ -355,8 +355,7 @@ final class TwoPhaseCommit {
             coordinatorsTs == 0
                 ? prepareOf(coordinator, decideBefore())
                 : new Request.Decide(id, decideBefore());
-        decision = coordinator.writes().carryOut(request, deadline);
-        decision.keepOutcome(inDoubt);
+        decision = coordinator.writes().carryOut(request, inDoubt, deadline);
         return decision.reply();
       } catch (RuntimeException e) {
         return CompletableFuture.failedFuture(e);
