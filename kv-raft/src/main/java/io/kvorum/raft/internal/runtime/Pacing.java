@@ -10,7 +10,9 @@ import java.util.concurrent.TimeUnit;
  * Vegas tells a high-latency link from a congested link in the same way.
  *
  * <p>A log is fsynced by one thread. An entry that comes during an fsync waits for it, here and at
- * each follower. So exchanges are at least as far apart as that serial part of them takes.
+ * each follower. So exchanges are at least as far apart as that serial part of them takes. Where
+ * a slow fsync leaves room for few exchanges, they keep the disks busy even if they queue, and the
+ * end of one is the best moment for the next.
  *
  * <p>Not thread-safe.
  */
@@ -19,8 +21,17 @@ public final class Pacing {
   /** In the place of a spacing: the next exchange waits for an exchange that is under way. */
   public static final long NO_OVERLAP = Long.MAX_VALUE;
 
-  /** The most exchanges in flight. */
+  /** The most exchanges in flight. They begin one spacing apart. */
   public static final int MOST = 16;
+
+  /** One entry that is being fsynced, and the next. More would only spread the same calls. */
+  private static final int FEWEST = 2;
+
+  /** One entry more covers the waiting: for the network, or for the fsync of the store. */
+  private static final int FEW = 3;
+
+  /** A shorter serial part may be processor time. */
+  private static final long SLOW_DISK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** A call waits for half a spacing on average, a sixteenth of an exchange. */
   private static final int SPACINGS = 8;
@@ -88,11 +99,18 @@ public final class Pacing {
   }
 
   /**
-   * Whether so many calls within one exchange are a heavy load. The times alone do not show a load
-   * that lasts, because it also slows the quickest exchange.
+   * How many entries should be under way, if so many calls are. Fewer than {@link #MOST} keep no
+   * spacing, but should be of one size.
    */
-  public boolean isCrowded(int calls) {
-    return calls * CROWDED_NANOS >= leastNanos();
+  public int entriesFor(int calls) {
+    boolean overlaps = spacingNanos() != NO_OVERLAP;
+    // The times alone do not show a load that lasts, because it also slows the quickest exchange.
+    if (calls * CROWDED_NANOS >= leastNanos()) {
+      return overlaps ? FEW : FEWEST;
+    } else if (samples == SAMPLES && serial >= SLOW_DISK_NANOS && leastNanos() / serial <= FEW) {
+      return FEW;
+    }
+    return overlaps ? MOST : FEWEST;
   }
 
   private long leastNanos() {

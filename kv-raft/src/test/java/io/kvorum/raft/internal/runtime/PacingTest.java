@@ -69,6 +69,32 @@ class PacingTest {
   }
 
   @Test
+  void whereFsyncsTakeMostOfTheTimeThreeEntriesAreUnderWayEvenIfTheyQueue() {
+    exchanges(20, 7 * MILLI, 2 * MILLI);
+    assertThat(pacing.entriesFor(8)).isEqualTo(3);
+
+    exchanges(20, 20 * MILLI, 4 * MILLI);
+    assertThat(pacing.entriesFor(24)).isEqualTo(3);
+    assertThat(pacing.entriesFor(1_000)).as("a crowd that queues").isEqualTo(2);
+  }
+
+  @Test
+  void aSlowDiskDoesNotLimitTheEntriesOnALongLine() {
+    exchanges(20, 84 * MILLI, 2 * MILLI);
+
+    assertThat(pacing.entriesFor(24)).isEqualTo(Pacing.MOST);
+    assertThat(pacing.entriesFor(1_000)).as("a crowd").isEqualTo(3);
+  }
+
+  @Test
+  void aBusyProcessorIsNotTakenForASlowDisk() {
+    exchanges(20, 2 * MILLI, 3 * MILLI / 4);
+    exchanges(20, 8 * MILLI, 3 * MILLI / 4);
+
+    assertThat(pacing.entriesFor(8)).isEqualTo(2);
+  }
+
+  @Test
   void twiceTheTimeIsAQueueWhereTheDiskIsQuick() {
     exchanges(20, 4 * MILLI, MILLI / 4);
     exchanges(40, 8 * MILLI, MILLI / 4);

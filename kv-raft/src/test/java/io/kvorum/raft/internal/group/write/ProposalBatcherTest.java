@@ -264,7 +264,7 @@ class ProposalBatcherTest {
     apply(1);
     int before = proposed.size();
     callers(5);
-    assertThat(proposed).hasSize(before + ProposalBatcher.OUTSTANDING);
+    assertThat(proposed).hasSize(before + 2);
   }
 
   @Test
@@ -321,7 +321,7 @@ class ProposalBatcherTest {
         new ProposalBatcher(
             gate -> {
               CompletableFuture<Reply> answer = new CompletableFuture<>();
-              if (first.size() < ProposalBatcher.OUTSTANDING) {
+              if (first.size() < 2) {
                 first.add(answer);
               } else {
                 answer.completeExceptionally(new IOException("no leader"));
@@ -334,7 +334,7 @@ class ProposalBatcherTest {
     List<Caller> callers = IntStream.range(0, 100_000).mapToObj(i -> new Caller(1)).toList();
     callers.forEach(instant::add);
     first.get(0).completeExceptionally(new IOException("no leader"));
-    assertThat(callers.subList(ProposalBatcher.OUTSTANDING, 100_000))
+    assertThat(callers.subList(2, 100_000))
         .allMatch(c -> c.answers.equals(List.of("refused")));
   }
 
