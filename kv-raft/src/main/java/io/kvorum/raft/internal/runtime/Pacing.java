@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  * Vegas tells a high-latency link from a congested link in the same way.
  *
  * <p>A log is fsynced by one thread. An entry that comes during an fsync waits for it, here and at
- * each follower. So exchanges are at least as far apart as that serial part of them takes. Where
- * a slow fsync leaves room for few exchanges, they keep the disks busy even if they queue, and the
+ * each follower. So exchanges are at least as far apart as that serial part of them takes. Where a
+ * slow fsync leaves room for few exchanges, they keep the disks busy even if they queue, and the
  * end of one is the best moment for the next.
  *
  * <p>Not thread-safe.

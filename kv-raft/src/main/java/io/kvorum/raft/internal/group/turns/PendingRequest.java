@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A request in the {@link Tail}. A write that cannot conflict is a blind transaction here. */
@@ -55,6 +56,11 @@ public final class PendingRequest {
   final CompletableFuture<Boolean> proposed = new CompletableFuture<>();
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
+  /** Of the changed keys, and of the other keys that it has read or assumed. */
+  final int[] changedHashes;
+
+  final int[] readHashes;
+
   /** A Bloom filter of the changed keys. */
   private final long filter;
 
@@ -81,9 +87,16 @@ public final class PendingRequest {
           .updates()
           .add(update);
     }
+    this.changedHashes = changes.keySet().stream().mapToInt(Arrays::hashCode).toArray();
+    this.readHashes =
+        Stream.concat(
+                transaction.readKeys().stream(), transaction.assumed().stream().map(Mutation::key))
+            .filter(key -> !changes.containsKey(key))
+            .mapToInt(Arrays::hashCode)
+            .toArray();
     long bits = 0;
-    for (byte[] key : changes.keySet()) {
-      bits |= bitsOf(key);
+    for (int hash : changedHashes) {
+      bits |= bitsOf(hash);
     }
     this.filter = bits;
   }
@@ -113,14 +126,18 @@ public final class PendingRequest {
   }
 
   static long bitsOf(byte[] key) {
-    int hash = Arrays.hashCode(key) * 0x9E3779B9;
-    return 1L << (hash >>> 26) | 1L << (hash >>> 20);
+    return bitsOf(Arrays.hashCode(key));
+  }
+
+  private static long bitsOf(int hash) {
+    int mixed = hash * 0x9E3779B9;
+    return 1L << (mixed >>> 26) | 1L << (mixed >>> 20);
   }
 
   /**
    * Null if the request leaves the key alone.
    *
-   * @param bits {@link #bitsOf} the key
+   * @param bits {@link #bitsOf(byte[])} the key
    */
   @Nullable Change changeOf(byte[] key, long bits) {
     return (filter & bits) == bits ? changes.get(key) : null;

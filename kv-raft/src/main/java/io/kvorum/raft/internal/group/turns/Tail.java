@@ -27,8 +27,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. The tail is a list without an index. It is short, a view of it is a copy of
- * some references, and a lookup passes most requests by their Bloom filters.
+ * Implementation notes. The tail is a list. A view of it is a copy of some references, and a lookup
+ * passes most requests by their Bloom filters. With hundreds of requests under way, even that is too
+ * slow for each prediction, so only a request that shares a key is compared with the others.
  *
  *   committed             open
  *   [ the last commits ]  [ appended by this follower | sent from here, or admitted by this leader ]
@@ -78,6 +79,7 @@ public final class Tail {
   private final Deque<PendingRequest> committed = new ArrayDeque<>(); // the newest first
   private final List<PendingRequest> open = new ArrayList<>();
   private List<PendingRequest> finished = new ArrayList<>(); // their waiters are not told yet
+  private KeyCounts keys = new KeyCounts();
   private long bytes;
   private Upkeep upkeep = Upkeep.NONE;
   private int added; // since the last review
@@ -140,6 +142,7 @@ public final class Tail {
       open.clear();
       committed.clear();
       byId.clear();
+      keys = new KeyCounts();
       bytes = 0;
     }
     applied();
@@ -228,10 +231,17 @@ public final class Tail {
     if (request.isBlind() || request.commitTs != NOT_COMMITTED) {
       return null;
     }
-    TailView before = new TailView(above(request.startTs(), place));
+    TailView before =
+        keys.mayLose(request, holds(request))
+            ? new TailView(above(request.startTs(), place))
+            : TailView.EMPTY;
     Outcome.Conflict conflict =
         before.conflictOf(request.transaction, request.startTs() >= Math.max(missedTs, evictedTs));
     return conflict == null ? null : new Refusal(conflict, before.writerOf(conflict.key()));
+  }
+
+  private boolean holds(PendingRequest request) {
+    return request.equals(byId.get(request.id));
   }
 
   // ---- the path into the log -----------------------------------------------------------------
@@ -366,12 +376,14 @@ public final class Tail {
     uses += request.transaction.assumed().isEmpty() ? 0 : 1;
     open.add(place, request);
     byId.put(request.id, request);
+    keys.add(request);
     bytes += request.bytes;
     return true;
   }
 
   private void forget(PendingRequest request) {
     byId.remove(request.id);
+    keys.remove(request);
     bytes -= request.bytes;
   }
 
@@ -467,7 +479,8 @@ public final class Tail {
 
   private boolean defeatsOneFrom(int place, PendingRequest request) {
     TailView writes = new TailView(List.of(request));
-    return open.stream().skip(place).anyMatch(later -> writes.concerns(later.transaction));
+    return keys.mayDefeat(request, holds(request))
+        && open.stream().skip(place).anyMatch(later -> writes.concerns(later.transaction));
   }
 
   /** The requests of an entry have their outcomes, which cannot be read yet. */

@@ -334,8 +334,7 @@ class ProposalBatcherTest {
     List<Caller> callers = IntStream.range(0, 100_000).mapToObj(i -> new Caller(1)).toList();
     callers.forEach(instant::add);
     first.get(0).completeExceptionally(new IOException("no leader"));
-    assertThat(callers.subList(2, 100_000))
-        .allMatch(c -> c.answers.equals(List.of("refused")));
+    assertThat(callers.subList(2, 100_000)).allMatch(c -> c.answers.equals(List.of("refused")));
   }
 
   @Test
