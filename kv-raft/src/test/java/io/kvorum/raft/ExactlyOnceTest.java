@@ -10,10 +10,12 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Counter;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.WriteConflictException;
@@ -131,6 +133,35 @@ class ExactlyOnceTest {
       route.carryOut(new Request.Commit(id));
 
       assertThat(later.join()).isEqualTo(41);
+    }
+  }
+
+  /* The outcome of its first step would say that the prefix is deleted. */
+  @Test
+  void aPrefixDeleteOverTwoGroupsNamesNoRequestWhenItEndsInDoubt() {
+    AtomicInteger groups = new AtomicInteger();
+    try (KvNode node =
+        new NodeBuilder()
+            .route(real -> groups.getAndIncrement() == 0 ? route.apply(real) : real)
+            .dataDir(dir)
+            .start()) {
+      Duration patience = Duration.ofSeconds(30);
+      byte[] moved = "kz".getBytes(UTF_8);
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      String members = node.id() + "=" + node.members().values().iterator().next().address();
+      var _ = node.groups().add("second", members).awaitLeader(patience);
+      node.groups().move(KeyRange.from(moved), "second", patience);
+      var _ = node.kv().put(moved, VALUE);
+
+      route.next(1, Fault.ANSWER_HANGS);
+      OutcomeUnknownException unknown =
+          catchThrowableOfType(
+              OutcomeUnknownException.class,
+              () -> node.kv().withTimeout(Duration.ofSeconds(2)).deletePrefix(KEY));
+
+      assertThat(unknown.requestId()).isEmpty();
+      assertThat(unknown).hasMessageEndingWith("repeat the delete");
+      assertThat(node.kv().get(moved)).isEqualTo(VALUE);
     }
   }
 

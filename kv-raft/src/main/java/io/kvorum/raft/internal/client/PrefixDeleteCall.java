@@ -94,7 +94,15 @@ final class PrefixDeleteCall {
                 .within(deadline)
                 .openCursor(KeyRange.prefix(prefix), ReadOptions.linearizable()))) {
       audit.deletesStateOf(cursor.readTimestamp());
-      return deleteRest(cursor, client.commit(List.of(new Mutation.Delete(first)), deadline));
+      return deleteRest(cursor, deleteFirst(first));
+    }
+  }
+
+  private Commit deleteFirst(byte[] key) {
+    try {
+      return client.commit(List.of(new Mutation.Delete(key)), deadline);
+    } catch (OutcomeUnknownException e) {
+      throw unfinished(e);
     }
   }
 
@@ -114,11 +122,16 @@ final class PrefixDeleteCall {
       }
       return deletes.isEmpty() ? highest : later(highest, client.commit(deletes.take(), deadline));
     } catch (KvException e) {
-      throw new OutcomeUnknownException(
-          "only some of the keys with the prefix were deleted; repeat the delete: "
-              + e.getMessage(),
-          e);
+      throw unfinished(e);
     }
+  }
+
+  /* Without the request id of the step, whose outcome would be taken for that of the delete. */
+  private static OutcomeUnknownException unfinished(KvException ofStep) {
+    return new OutcomeUnknownException(
+        "only some of the keys with the prefix may have been deleted; repeat the delete"
+            + (ofStep instanceof OutcomeUnknownException ? "" : ": " + ofStep.getMessage()),
+        ofStep);
   }
 
   private static Commit later(Commit one, Commit other) {
