@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -76,6 +77,29 @@ public final class GroupWrites {
     /** Waits for the write in the calling thread. */
     public Commit await() {
       return Waiting.until(deadline, commit, giveUp::because);
+    }
+
+    /**
+     * For a call that goes on after the write that decides it. A caller that gives up need not wait
+     * for the rest, because it can ask for the outcome.
+     *
+     * @param inDoubt as that write was submitted with; completes when the call ends
+     */
+    public Submitted keepingOutcome(CompletableFuture<Boolean> inDoubt) {
+      CompletableFuture<Commit> whole =
+          commit.whenComplete((done, error) ->
+              inDoubt.complete(
+                  error != null && CompletionCause.of(error) instanceof OutcomeUnknownException));
+      return new Submitted(
+          deadline,
+          (why, cause) -> {
+            KvException end = giveUp.because(why, cause);
+            if (end instanceof OutcomeUnknownException && inDoubt.complete(true)) {
+              whole.completeExceptionally(end);
+            }
+            return end;
+          },
+          whole);
     }
   }
 

@@ -72,34 +72,24 @@ public record TransactionPart(GroupClient group, OpenTransaction open, Executor 
             });
     return inDoubt == null
         ? new GroupWrites.Submitted(deadline, write::giveUp, commit)
-        : withNumbers(write, commit, inDoubt, deadline);
+        : new GroupWrites.Submitted(deadline, write::giveUp, withNumbers(write, commit, deadline))
+            .keepingOutcome(inDoubt);
   }
 
-  /* A caller that gets no numbers is in doubt, so the outcome record keeps the outcome until then. */
-  private GroupWrites.Submitted withNumbers(
-      PendingWrite write,
-      CompletableFuture<Commit> commit,
-      CompletableFuture<Boolean> inDoubt,
-      Deadline deadline) {
-    PendingWrite.GiveUp giveUp =
-        (why, cause) -> {
-          inDoubt.complete(true);
-          return write.giveUp(why, cause);
-        };
-    CompletableFuture<Commit> whole =
-        commit.thenCompose(done ->
-            readNumbers(done.timestamp(), deadline)
-                .handle((read, error) -> {
-                  if (error != null) {
-                    throw giveUp.because(
-                        "the write is committed, but reading the results of its"
-                            + " numeric updates timed out",
-                        CompletionCause.of(error));
-                  }
-                  return done;
-                }));
-    return new GroupWrites.Submitted(
-        deadline, giveUp, whole.whenComplete((done, error) -> inDoubt.complete(false)));
+  /* A caller that gets no numbers is in doubt. */
+  private CompletableFuture<Commit> withNumbers(
+      PendingWrite write, CompletableFuture<Commit> commit, Deadline deadline) {
+    return commit.thenCompose(done ->
+        readNumbers(done.timestamp(), deadline)
+            .handle((read, error) -> {
+              if (error != null) {
+                throw write.giveUp(
+                    "the write is committed, but reading the results of its"
+                        + " numeric updates timed out",
+                    CompletionCause.of(error));
+              }
+              return done;
+            }));
   }
 
   /**

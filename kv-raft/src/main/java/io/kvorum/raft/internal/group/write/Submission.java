@@ -374,7 +374,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       expired(attempt);
     } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
       unknown("the outcome of the write is no longer recorded in its session", null);
-    } else if (progress.settleWith(outcome.isRefusal())) {
+    } else if (progress.settle(!outcome.isRefusal())) {
       entry = attempt.entry();
       settle(
           kind == Kind.NUMBERED && outcome instanceof Outcome.Duplicate duplicate
@@ -462,7 +462,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void unknown(String why, @Nullable Throwable cause) {
-    if (progress.settle()) {
+    if (progress.settle(true)) {
       settle(null, unknownOutcome(why, cause));
     }
   }

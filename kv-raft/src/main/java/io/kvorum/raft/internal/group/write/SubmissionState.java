@@ -23,7 +23,7 @@ final class SubmissionState {
   private boolean begun; // the current attempt
   private boolean doubt; // an earlier attempt may be in a log
   private boolean settled;
-  private boolean refused; // by the state machine
+  private boolean mayTakeEffect; // as far as was known when it was settled
   private String problem = "the leader did not answer";
   private int retries;
 
@@ -130,26 +130,28 @@ final class SubmissionState {
     return doubt || begun;
   }
 
+  /** Once it is settled: whether the command has taken effect, or still may. */
   synchronized boolean mayTakeEffect() {
-    return mayBeInLog() && !refused;
+    return mayTakeEffect;
   }
 
-  /** As {@link #settle}, with the verdict of the state machine. */
-  synchronized boolean settleWith(boolean isRefusal) {
-    boolean first = settle();
-    refused |= first && isRefusal;
-    return first;
+  /** Settles the submission without an answer; false if it was settled before. */
+  synchronized boolean settle() {
+    return settle(mayBeInLog());
   }
 
   /** Settles the submission; false if it was settled before. */
-  synchronized boolean settle() {
-    boolean first = !settled;
+  synchronized boolean settle(boolean isEffectPossible) {
+    if (settled) {
+      return false;
+    }
     settled = true;
-    return first;
+    mayTakeEffect = isEffectPossible;
+    return true;
   }
 
   /** Settles the submission unless an earlier attempt may be in a log. */
   synchronized boolean settleUnlessInDoubt() {
-    return !doubt && settle();
+    return !doubt && settle(false);
   }
 }

@@ -147,14 +147,8 @@ final class TwoPhaseCommit {
   /** Begins with the first step. */
   GroupWrites.Submitted submit() {
     CompletableFuture<Commit> commit =
-        underWay
-            .begin(this::prepareAndDecide)
-            .whenComplete((done, error) -> {
-              sent.complete(false);
-              inDoubt.complete(
-                  error != null && CompletionCause.of(error) instanceof OutcomeUnknownException);
-            });
-    return new GroupWrites.Submitted(deadline, this::giveUp, commit);
+        underWay.begin(this::prepareAndDecide).whenComplete((done, error) -> sent.complete(false));
+    return new GroupWrites.Submitted(deadline, this::giveUp, commit).keepingOutcome(inDoubt);
   }
 
   private CompletableFuture<Commit> prepareAndDecide() {
@@ -475,7 +469,6 @@ final class TwoPhaseCommit {
           decision == null
               ? new UnavailableException(why + "; nothing was written", cause)
               : decision.giveUp(why, cause);
-      inDoubt.complete(end instanceof OutcomeUnknownException);
       return end instanceof OutcomeUnknownException unknown
           ? GroupIds.ofAll(unknown, coordinator)
           : end;
