@@ -44,6 +44,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every node and client tells what is wrong, and takes normal work for no problem. */
 @Timeout(300)
@@ -177,8 +179,10 @@ final class DiagnosisTest {
     }
   }
 
-  @Test
-  void theHotKeyOfAClient() throws InterruptedException {
+  /* The quicker bodies take turns without a claim. */
+  @ParameterizedTest
+  @ValueSource(ints = {20, 100})
+  void theHotKeyOfAClient(int bodyMillis) throws InterruptedException {
     try (LocalCluster cluster = start();
         KvorumClient client = client(cluster)) {
       spread(cluster);
@@ -190,7 +194,7 @@ final class DiagnosisTest {
                   .kv()
                   .transact(tx -> {
                     byte[] before = tx.get(bytes("stock/7"));
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(bodyMillis));
                     tx.put(bytes("stock/7"), bytes("1"));
                     return before;
                   });

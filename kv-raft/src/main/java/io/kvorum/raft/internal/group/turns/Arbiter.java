@@ -137,18 +137,21 @@ public final class Arbiter {
         leader.equals(route.self()) ? answer(request, Owner.PROCESS) : route.ask(leader, request);
   }
 
+  /** Has the leader count a conflict that has not reached the log. */
+  void report(ByteString key) {
+    if (route.isElected() || !turns.isClaimed(key)) { // the leader counts the time of claims
+      var _ = leader().apply(new PeerRequest.Turn(PeerRequest.Turn.Step.END, Claims.NO_CLAIM, key));
+    }
+  }
+
   /**
-   * Has the leader count a conflict that has not reached the log.
+   * Reports the refusal of a request.
    *
    * @return completes when the sender can see the rival's write. Its next run would lose before
    */
   public CompletableFuture<?> refused(Tail.Refusal refusal, long sender) {
     if (refusal.outcome() instanceof Outcome.Conflict conflict) {
-      ByteString key = ByteString.copyFrom(conflict.key());
-      if (route.isElected() || !turns.isClaimed(key)) { // the leader counts the time of claims
-        var _ =
-            leader().apply(new PeerRequest.Turn(PeerRequest.Turn.Step.END, Claims.NO_CLAIM, key));
-      }
+      report(ByteString.copyFrom(conflict.key()));
     }
     return sender == process()
         ? CompletableFuture.completedFuture(true)

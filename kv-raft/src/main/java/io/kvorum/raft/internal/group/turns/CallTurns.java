@@ -69,6 +69,7 @@ public final class CallTurns<S> {
       if (!turns.isQuiet() && !priority.reserves()) {
         ByteString key = turns.keptFrom(turn, keysOf(part.getValue()));
         if (key != null) {
+          part.getKey().report(key);
           return key.toByteArray();
         }
       }
