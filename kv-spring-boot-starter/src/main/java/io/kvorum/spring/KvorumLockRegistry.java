@@ -90,7 +90,10 @@ public final class KvorumLockRegistry
    */
   @Override
   public Lock obtain(Object lockKey) {
-    return HAS_DISTRIBUTED_LOCK ? new TimedLock(name(lockKey)) : new ThreadLock(name(lockKey));
+    if (HAS_DISTRIBUTED_LOCK) { // to verify a conditional expression, the JVM would load the class
+      return new TimedLock(name(lockKey));
+    }
+    return new ThreadLock(name(lockKey));
   }
 
   /** As {@link #renewLock(Object, Duration)}, with the registry's time to live. */
