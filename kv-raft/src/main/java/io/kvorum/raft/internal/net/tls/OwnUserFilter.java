@@ -63,8 +63,9 @@ final class OwnUserFilter extends ServerTransportFilter implements ServerInterce
             .updateAndGet(last -> last.getCode() == UNKNOWN.getCode() ? judge(connection) : last);
     if (verdict.isOk()) {
       return next.startCall(call, headers);
+    } else if (!verdict.equals(UNKNOWN)) { // that caller has gone, or tries again
+      warnings.say("a call was refused: " + verdict.getDescription());
     }
-    warnings.say("a call was refused: " + verdict.getDescription());
     call.close(verdict, new Metadata());
     return new ServerCall.Listener<>() {};
   }

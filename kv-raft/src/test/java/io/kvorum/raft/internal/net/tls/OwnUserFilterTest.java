@@ -3,6 +3,9 @@ package io.kvorum.raft.internal.net.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,6 +25,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: the user of a socket")
 class OwnUserFilterTest {
@@ -59,6 +63,22 @@ class OwnUserFilterTest {
       assertThat(call(connection)).isEqualTo(Status.Code.OK);
       assertThat(early).isEqualTo(Status.Code.UNAVAILABLE);
     }
+  }
+
+  @Test
+  void aCallerThatHasGoneCausesNoWarning() {
+    Logger log = (Logger) LoggerFactory.getLogger(OwnUserFilter.class);
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    log.addAppender(lines);
+    InetSocketAddress closed = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try {
+      assertThat(call(connection(closed, closed))).isEqualTo(Status.Code.UNAVAILABLE);
+    } finally {
+      log.detachAppender(lines);
+    }
+
+    assertThat(lines.list).isEmpty();
   }
 
   private Attributes connection(SocketAddress caller, SocketAddress node) {
