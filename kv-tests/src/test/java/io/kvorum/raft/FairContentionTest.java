@@ -59,8 +59,8 @@ final class FairContentionTest {
   private static final byte[] VALUE = {1};
   private static final CompletableFuture<Boolean> PROMPT = CompletableFuture.completedFuture(true);
 
-  /** More runs than a call needs that reserves its keys. */
-  private static final int MANY_RUNS = 8;
+  /** More runs than a call needs that reserves its keys: its ninth run asks for that. */
+  private static final int MANY_RUNS = 12;
 
   private final Queue<Request> seen = new ConcurrentLinkedQueue<>();
   private volatile UnaryOperator<Request> planted = UnaryOperator.identity();
