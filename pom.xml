@@ -49,7 +49,7 @@
 
   <properties>
     <!-- The version of all modules. -->
-    <revision>0.11.0-SNAPSHOT</revision>
+    <revision>0.12.0-SNAPSHOT</revision>
 
     <!-- The publisher's details. The release workflow sets them: see .github/RELEASING.md. -->
     <kvorum.url/>

@@ -20,7 +20,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
+    <kvorum.version>0.12.0-SNAPSHOT</kvorum.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
   </properties>
 

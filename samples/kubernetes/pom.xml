@@ -19,7 +19,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
+    <kvorum.version>0.12.0-SNAPSHOT</kvorum.version>
     <!-- These take minutes: -Pnightly runs them too. -->
     <excludedGroups>nightly</excludedGroups>
   </properties>

@@ -20,7 +20,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <kvorum.version>0.11.0-SNAPSHOT</kvorum.version>
+    <kvorum.version>0.12.0-SNAPSHOT</kvorum.version>
     <shedlock.version>7.12.0</shedlock.version>
     <!-- The drill takes minutes: -Pnightly runs it too. -->
     <excludedGroups>nightly</excludedGroups>
