@@ -24,6 +24,8 @@ import org.springframework.session.Session;
 @Timeout(300)
 class RollbackTest {
 
+  private static final String VERSION = "0.11.0";
+
   @TempDir Path dir;
 
   @Test
@@ -31,12 +33,12 @@ class RollbackTest {
   void thePreviousReleaseStartsAndKeepsALogin() throws Exception {
     String released = System.getProperty("kvorum.released", "");
     assumeFalse(released.isEmpty(), "-Dkvorum.released names no folder with released jars");
-    Path jars = Path.of(released, "0.10.0");
+    Path jars = Path.of(released, VERSION);
     assertThat(jars).isDirectoryContaining("glob:**starter*.jar");
 
     assertThat(Service.logIn(dir.resolve("node").toString())).isEqualTo(1);
 
-    // In a JVM of its own, because it has another version of RocksDB.
+    // In a JVM of its own, because it brings its own RocksDB and Ratis.
     String classPath =
         jars + File.separator + "*" + File.pathSeparator + System.getProperty("java.class.path");
     List<String> options = List.of("-XX:TieredStopAtLevel=1", "-cp", classPath);
@@ -59,7 +61,7 @@ class RollbackTest {
                   .getCodeSource()
                   .getLocation()
                   .getPath())
-          .contains("0.10.0");
+          .contains(VERSION);
       assertThat(logIn(arguments[0])).isEqualTo(2);
     }
 
@@ -72,6 +74,7 @@ class RollbackTest {
                   KvorumAutoConfiguration.class, KvorumSessionAutoConfiguration.class))
           .withPropertyValues(
               "kvorum.data-dir=" + dataDir,
+              "kvorum.hold-feature-level=5",
               "kvorum.request-timeout=1m",
               "kvorum.session.enabled=true")
           .run(context -> {

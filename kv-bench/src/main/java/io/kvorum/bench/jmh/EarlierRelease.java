@@ -16,7 +16,7 @@ public final class EarlierRelease {
   @Option(
       names = "--earlier",
       paramLabel = "DIR",
-      description = "Also measure the release whose jars are in this folder: 0.10 or later.")
+      description = "Also measure the previous release, whose jars and libraries are in DIR.")
   private @Nullable Path folder;
 
   /** Refuses a folder that does not hold the release: this one would be measured in its place. */

@@ -85,7 +85,7 @@ final class ForeignLibrariesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"kv-(api|store|fsm|raft)", "kv-(api|records)"})
+  @ValueSource(strings = {"kv-(api|store|fsm|raft)|ratis", "kv-(api|records)"})
   void aMixWithAnOlderKvorumIsRefusedBeforeAnyFileIsMade(String older) throws Exception {
     assertThat(run(Release.previous().jars(), older, RecordsService.class.getName()))
         .contains("StoreFailedException: Kvorum's jars must have one version", "kvorum-bom");

@@ -47,7 +47,7 @@ final class GroupsCalls {
     };
   }
 
-  /** Writes a key in each group together, and counts that. An update needs feature level 3. */
+  /** Writes a key in each group together, and counts that. */
   static void write(ReplicatedKv kv, String writer, int number) {
     byte[] value = bytes("" + number);
     var _ =

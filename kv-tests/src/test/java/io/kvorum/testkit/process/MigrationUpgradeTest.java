@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An instance of the previous release runs through all phases of a migration. */
+/** An instance of the previous release that lacks the declaration runs through a migration. */
 @Tag("slow")
 class MigrationUpgradeTest {
 
@@ -57,10 +57,10 @@ class MigrationUpgradeTest {
       assertThat(older.get().lines().filter(line -> line.startsWith("> ")))
           .containsExactly(
               "> true, 1@, [1@], true",
-              "> SchemaException, 1@, [1@], SchemaException",
+              "> SchemaException, 1@, [1@], true",
               "> true, 1@, [1@], true",
-              "> SchemaException, 1@, [1@], SchemaException",
-              "> SchemaException, CodecException, CodecException, SchemaException");
+              "> SchemaException, 1@, [1@], true",
+              "> SchemaException, SchemaException, SchemaException, true");
     }
   }
 

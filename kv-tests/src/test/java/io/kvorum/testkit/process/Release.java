@@ -12,12 +12,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The jars of the previous release. The property {@code kvorum.released} names the folder into
- * which {@code .ci/released} has built them.
+ * The jars of the previous release, with its RocksDB and Ratis. The property {@code
+ * kvorum.released} names the folder into which {@code .ci/released} has built them.
  */
 record Release(Path jars) {
 
-  static final String VERSION = "0.10.0";
+  static final String VERSION = "0.11.0";
+
+  /** The highest feature level that it knows. A rollback needs a cluster that was held there. */
+  static final int LEVEL = 5;
 
   /** The options of a child JVM. */
   static final List<String> JVM =

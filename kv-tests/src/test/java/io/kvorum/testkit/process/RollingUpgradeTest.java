@@ -3,7 +3,6 @@ package io.kvorum.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +11,6 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.FreePorts;
@@ -77,7 +75,8 @@ final class RollingUpgradeTest {
   }
 
   private void begin(String id, boolean older) {
-    List<String> own = List.of(id, group, folder.toString(), "" + heldLevel);
+    List<String> own =
+        List.of(id, group, folder.toString(), "" + (older ? Release.LEVEL : heldLevel));
     String program = UpgradedReplica.class.getName();
     String main = older ? OlderRelease.class.getName() : program;
     List<String> arguments = older ? release.arguments(program, own) : own;
@@ -158,18 +157,23 @@ final class RollingUpgradeTest {
   /* The steps of docs/reference/upgrading.md. */
   @ParameterizedTest
   @Tag("gate")
-  @ValueSource(ints = {2, 5})
-  void aClusterUnderLoadIsUpgradedAndRolledBack(int level) throws Exception {
-    heldLevel = level;
-    startGroups();
+  @ValueSource(booleans = {false, true})
+  void aClusterUnderLoadIsUpgradedAndCanGoBackIfItsLevelIsHeld(boolean isHeld) throws Exception {
+    heldLevel = isHeld ? Release.LEVEL : FeatureLevel.NEWEST;
+    startAll();
+    addGroups();
     try (Load load = new Load()) {
       load.addClient("older");
-      IDS.forEach(id -> awaitLevels(id, level));
       load.replace("n1", false);
-      IDS.forEach(id -> awaitLevels(id, 5)); // one upgraded node is enough, despite all holds
       load.addClient("newer");
-      List.of("n2", "n3").forEach(id -> load.replace(id, false));
-      IDS.forEach(id -> load.replace(id, true));
+      load.replace("n2", false);
+      IDS.forEach(id -> awaitLevels(id, Release.LEVEL));
+      load.replace("n3", false);
+      IDS.forEach(id -> awaitLevels(id, heldLevel));
+      load.awaitWrites();
+      if (isHeld) {
+        IDS.forEach(id -> load.replace(id, true));
+      }
       load.stopAndCheck();
     }
     checkAll();
@@ -180,24 +184,13 @@ final class RollingUpgradeTest {
     IDS.forEach(id -> begin(id, false));
     replicas.values().forEach(ReplicaProcess::awaitReady);
     addGroups();
+    awaitLevels("n1", FeatureLevel.NEWEST);
     assertThat(release.run(folder, OlderClient.class.getName(), seeds(), folder.toString()))
         .contains("kv-raft-" + Release.VERSION);
-    assertThat(kv("status")).contains("feature_level: 5", "group.a: voters n1 n2 n3");
+    assertThat(kv("status"))
+        .contains("feature_level: " + FeatureLevel.NEWEST, "group.a: voters n1 n2 n3");
     var _ = kv("put", "z-kv", "by kv", "--sharded");
     assertThat(kv("scan", "--prefix", "z-", "--sharded")).contains("z-client", "by kv");
-  }
-
-  @Test
-  void aClientTellsThatTheNodesMustBeUpgradedFirst() {
-    heldLevel = 2;
-    startAll();
-    awaitLevels("n1", 2);
-    try (KvorumClient client = UpgradedReplica.client(seeds(), folder)) {
-      assertThat(client.kv().get(new byte[1])).isNull();
-      assertThatThrownBy(() -> client.kv().withTimeout(Duration.ofSeconds(10)).delete(new byte[1]))
-          .isInstanceOf(UpgradeIncompleteException.class)
-          .hasMessageContaining("holds level 2; upgrade the nodes");
-    }
   }
 
   private String kv(String... command) throws IOException, InterruptedException {
@@ -213,12 +206,6 @@ final class RollingUpgradeTest {
     return group.replaceAll("n\\d=", "");
   }
 
-  private void startGroups() {
-    startAll();
-    addGroups();
-  }
-
-  /* The routes leave the first group out, as they must at feature level 2. */
   private void addGroups() {
     for (String name : List.of("a", "b")) {
       IDS.forEach(id -> groups(id, "add " + name + " " + group));
@@ -297,7 +284,7 @@ final class RollingUpgradeTest {
       return counts;
     }
 
-    private void awaitWrites() {
+    void awaitWrites() {
       acknowledged()
           .forEach((name, before) ->
               await(name).until(() -> acknowledged().getOrDefault(name, 0L) > before + 2));
@@ -362,7 +349,7 @@ final class RollingUpgradeTest {
   void nodesOfTwoReleasesTakeTurnsUnderALeaderOfEither() {
     IDS.forEach(id -> begin(id, !id.equals("n3")));
     replicas.values().forEach(ReplicaProcess::awaitReady);
-    IDS.forEach(id -> awaitLevels(id, 5));
+    IDS.forEach(id -> awaitLevels(id, Release.LEVEL));
     for (String leader : List.of("n1", "n3")) {
       lead(leader);
       List<CompletableFuture<String>> races =
@@ -382,9 +369,7 @@ final class RollingUpgradeTest {
 
   @Test
   void aLockHasOneHolderAndRisingTokensThroughAnUpgrade() {
-    heldLevel = 2; // where a lock is a transaction
     startAll();
-    awaitLevels("n2", 2);
     var _ = lock("n2", "claim");
     long token = await().atMost(PATIENCE).until(() -> lock("n2", "look"), held -> held > 0);
     replica("n1").close();

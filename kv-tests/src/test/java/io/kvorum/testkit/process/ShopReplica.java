@@ -104,7 +104,7 @@ public final class ShopReplica {
             .seeds(arguments[2])
             .replicas(3)
             .dataDir(folder.resolve(arguments[0]))
-            .holdFeatureLevel(5)
+            .holdFeatureLevel(Release.LEVEL)
             .requestTimeout(PATIENCE)
             .tls(
                 TlsOptions.pem(
