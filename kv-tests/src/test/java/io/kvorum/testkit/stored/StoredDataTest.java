@@ -36,12 +36,14 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,7 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * The data that each release has stored opens whole, and takes today's writes.
  *
- * <p>A row's last column is the content as 0.10 reads it: the number of entries, and a checksum of
+ * <p>A row's last column is the content as 0.11 reads it: the number of entries, and a checksum of
  * their keys, values, commit timestamps and expiries. It never changes. Each store starts twice, so
  * that the second start reads what the first one has left.
  */
@@ -98,11 +100,12 @@ class StoredDataTest {
   @CsvSource(
       textBlock =
           """
-          0.4, keeper, 4, 4 f226d513
-          0.5, killed, 4, 2054 8400788a
-          0.6, killed, 4, 143 d2b7e238
-          0.8, killed, 4, 1900 fb16006e
-          0.9, killed, 4, 2836 f86d72b5
+          0.4,  keeper, 4, 4 f226d513
+          0.5,  killed, 4, 2054 8400788a
+          0.6,  killed, 4, 143 d2b7e238
+          0.8,  killed, 4, 1900 fb16006e
+          0.9,  killed, 4, 2836 f86d72b5
+          0.11, killed, 4, 5879 953dc8d8
           """)
   void aLoneMemberOpens(String version, String name, int port, String content) throws Exception {
     StoredRelease stored = new StoredRelease(version, folder, name);
@@ -113,7 +116,7 @@ class StoredDataTest {
     }
   }
 
-  /** This is how a cluster older than 0.10 upgrades: all nodes stop, and start on this release. */
+  /** This is how a cluster older than 0.11 upgrades: all nodes stop, and start on this release. */
   @ParameterizedTest(name = "{0} {1}")
   @CsvSource(
       textBlock =
@@ -159,6 +162,7 @@ class StoredDataTest {
           0.8,  backups,          1900 fb16006e
           0.9,  backups,          2836 f86d72b5
           0.10, backups,          458 969abe9a
+          0.11, backups,          5879 953dc8d8
           """)
   void aBackupRestores(String version, String name, String content) throws Exception {
     try (StoredRelease stored = new StoredRelease(version, folder, name)) {
@@ -251,6 +255,72 @@ class StoredDataTest {
                     .contains("plain", "chosen", "failed", "postponed", "running 1", "hourly"));
       }
       assertThat(done).doesNotContain("dead", "cancelled", "in a century");
+    }
+  }
+
+  @Test
+  void aGroupWithoutRoutesIsRestored() throws Exception {
+    try (StoredRelease stored = new StoredRelease("0.11", folder, "grouped-backups")) {
+      KvNode node = stored.restore("grouped-backups");
+      assertThat(List.of(node.kv(), node.groups().get("side").kv()))
+          .allSatisfy(kv -> assertThat(kv.get(MOMENT)).asString(UTF_8).isEqualTo("last"));
+    }
+  }
+
+  record Member(long id, String email, String name, int cents) {
+    Account toAccount() {
+      List<String> words = List.of(name.split(" ", 2));
+      String family = words.size() > 1 ? words.getLast() : "";
+      return new Account(email, id, words.getFirst(), family, BigDecimal.valueOf(cents, 2));
+    }
+  }
+
+  record Account(String email, long id, String given, String family, BigDecimal credit) {
+    Member toMember() {
+      String name = String.join(" ", given, family).strip();
+      return new Member(id, email, name, credit.unscaledValue().intValueExact());
+    }
+  }
+
+  /** Each migration is named after its phase. The half-done ones have many rows. */
+  @Test
+  void storedMigrationsGoOn() throws Exception {
+    Map<String, Integer> rows =
+        Map.of(
+            "declared",
+            4,
+            "copying",
+            519,
+            "ready",
+            4,
+            "completing",
+            519,
+            "complete",
+            4,
+            "rolling",
+            519);
+    try (StoredRelease stored = new StoredRelease("0.11", folder, "killed")) {
+      ReplicatedKv kv = stored.start("killed", 4).kv();
+      rows.forEach((name, count) -> {
+        Table<Long, Member> members =
+            Table.builder(name + "-old", Member.class, "id", Long.class)
+                .index("by-name", "name")
+                .open(kv);
+        Table<String, Account> accounts =
+            Table.builder(name + "-new", Account.class, "email", String.class)
+                .uniqueIndex("by-id", "id")
+                .migratedFrom(members, Member::toAccount, Account::toMember)
+                .open(kv);
+        if (name.equals("rolling")) {
+          accounts.migration().rollBack();
+        }
+        accounts.migration().start();
+        accounts.migration().complete();
+        assertThat(accounts.entriesBy("by-id").map(KvEntry::getValue).stream())
+            .as(name)
+            .hasSize(count)
+            .contains(new Account("edited@example.com", 2, "Bo", "", new BigDecimal("2.50")));
+      });
     }
   }
 
