@@ -14,7 +14,6 @@ import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +26,6 @@ import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,9 +46,6 @@ public final class GroupLevel implements KnownLevel {
   private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // sends no request
   private static final long ANSWER_MILLIS = 1_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-
-  /** A follower raises to the floor after this time: a leader of 0.10 may never do it. */
-  private static final Duration LEADERS_TURN = Duration.ofSeconds(1);
 
   /** The bound that a node sets to the level of one of its groups. */
   public sealed interface Limit {
@@ -113,7 +108,6 @@ public final class GroupLevel implements KnownLevel {
   private final Scheduler scheduler;
 
   private volatile int reached = FeatureLevel.FIRST;
-  private volatile @Nullable Deadline leadersTurn; // begins with the first leader
   private volatile SortedMap<String, Offer> offers = new TreeMap<>(); // of the last round
 
   /**
@@ -286,14 +280,9 @@ public final class GroupLevel implements KnownLevel {
 
   private CompletableFuture<?> raiseAsAllowed(SortedMap<String, Offer> reported) {
     offers = reported;
-    return isDue() && isOwnTurn() ? raise.apply(target()) : CompletableFuture.completedFuture(null);
-  }
-
-  private boolean isOwnTurn() {
-    if (leadersTurn == null) {
-      leadersTurn = scheduler.deadline(LEADERS_TURN);
-    }
-    return leader.get().equals(Optional.of(self)) || (!has(floor) && leadersTurn.hasPassed());
+    return isDue() && leader.get().equals(Optional.of(self))
+        ? raise.apply(target())
+        : CompletableFuture.completedFuture(null);
   }
 
   private CompletableFuture<SortedMap<String, Offer>> askAll() {

@@ -124,14 +124,14 @@ final class GroupLevelTest {
   }
 
   @Test
-  void aFollowerRaisesOnlyAfterItsLeaderHadTheChance() {
+  void onlyALeaderRaises() {
     holds("n2", 2, 5);
     leader = Optional.empty();
     level.start();
     assertThat(levelAfterAWhile()).isOne();
     leader = Optional.of("n2");
-    clock.advance(Duration.ofMillis(900));
-    assertThat(FeatureLevel.of(store)).isOne();
+    assertThat(levelAfterAWhile()).isOne();
+    leader = Optional.of("n1");
     assertThat(levelAfterAWhile()).isEqualTo(5);
   }
 
