@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout how long the session lives after an access; negative: for ever
  * @param attributes in the form of Java serialization
- * @param shared null in a record that release 0.3 has stored, which has no grace period. It is
- *     always written: release 0.10 would take its absence for a running instance of 0.3
+ * @param shared null in a record that release 0.3 has stored, which has no grace period.
  */
 record SessionState(
     Instant created,

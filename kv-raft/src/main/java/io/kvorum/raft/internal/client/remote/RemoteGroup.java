@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -286,16 +285,9 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         });
   }
 
-  /* A member of 0.10 refuses the call. Its group keeps the snapshot only for the retention. */
   @Override
   public CompletableFuture<?> hold(HoldProto hold, Deadline deadline) {
-    return members
-        .ask(millis -> CallProto.newBuilder().setHold(hold).build(), deadline)
-        .thenApply(answered -> true)
-        .exceptionallyCompose(error ->
-            CompletionCause.of(error) instanceof InvalidArgumentException
-                ? CompletableFuture.completedFuture(false)
-                : CompletableFuture.failedFuture(error));
+    return members.ask(millis -> CallProto.newBuilder().setHold(hold).build(), deadline);
   }
 
   /** Has the connections follow members that have moved; to be called every now and then. */

@@ -86,9 +86,9 @@ final class Claims {
       var _ = claim.ended.thenRun(disown);
       grantDue();
       return claim.grant;
-    } else if (request.step() == PeerRequest.Turn.Step.END && request.number() == NO_CLAIM) {
+    } else if (request.number() == NO_CLAIM) {
       hotKeys.countConflict(request.keys().get(0));
-    } else if (request.step() == PeerRequest.Turn.Step.END) {
+    } else {
       end(request.number());
     }
     return CompletableFuture.completedFuture(new PeerAnswer.Done());

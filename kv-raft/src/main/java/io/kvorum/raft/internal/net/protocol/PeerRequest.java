@@ -31,7 +31,7 @@ public sealed interface PeerRequest {
    *     not, only a leader proposes it, at most once
    * @param waiter the sender, if its replica is to hear of the commit at once; else empty.
    * @param firstSendBy the sending process, if no copy of the command can be in a log: the leader
-   *     may then refuse a transaction without logging it. Else 0, as release 0.10 always sends
+   *     may then refuse a transaction without logging it. Else 0
    */
   record Submit(
       ByteString command, long timeoutMillis, boolean mayForward, String waiter, long firstSendBy)
@@ -211,7 +211,7 @@ public sealed interface PeerRequest {
    *
    * @param number names the claim; drawn at random by the process that makes it. With 0, {@link
    *     Step#TAKE} only waits for the claims on the keys, and {@link Step#END} reports a conflict
-   * @param keys at least one; release 0.10 sends and reads only the first
+   * @param keys at least one
    * @param process for {@link Step#TAKE}: as {@link Submit#firstSendBy}
    * @param ageNanos for {@link Step#TAKE}: how long ago the call began that waits first
    */
@@ -223,22 +223,12 @@ public sealed interface PeerRequest {
       this(step, number, List.of(key), 0, 0);
     }
 
-    /** The kind of message. */
+    /** The kind of message, in the order of the codes. */
     public enum Step {
       /** You lead: answer when it is my turn. */
-      TAKE(0),
+      TAKE,
       /** My turn has ended, or I wait for it no more. */
-      END(1),
-      /** Advice that release 0.10 sends to the leader; ignored. */
-      LOST(2),
-      /** Advice that a leader of release 0.10 sends; ignored. */
-      CONTENDED(3);
-
-      final byte code;
-
-      Step(int code) {
-        this.code = (byte) code;
-      }
+      END
     }
   }
 

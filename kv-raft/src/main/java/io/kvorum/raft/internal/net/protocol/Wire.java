@@ -50,13 +50,12 @@ public final class Wire {
   private static final int PAYLOAD = RequestProto.PAYLOAD_FIELD_NUMBER; // of an answer too
 
   // In the order of their codes.
+  private static final List<PeerRequest.Turn.Step> TURN_STEPS =
+      List.of(PeerRequest.Turn.Step.values());
   private static final List<PeerRequest.ReadLease.Step> LEASE_STEPS =
       List.of(PeerRequest.ReadLease.Step.values());
   private static final List<PeerAnswer.ReadLease.Verdict> VERDICTS =
       List.of(PeerAnswer.ReadLease.Verdict.values());
-
-  /** A node of 0.10 declares an index over elements only if all nodes report this. */
-  private static final int TABLE_FORMAT = 2;
 
   private Wire() {}
 
@@ -110,7 +109,7 @@ public final class Wire {
       case PeerRequest.Turn turn ->
           proto.setTurn(
               TurnProto.newBuilder()
-                  .setStep(turn.step().code)
+                  .setStep(TURN_STEPS.indexOf(turn.step()))
                   .setNumber(turn.number())
                   .setKey(turn.keys().get(0))
                   .addAllMoreKeys(turn.keys().subList(1, turn.keys().size()))
@@ -292,16 +291,12 @@ public final class Wire {
   }
 
   private static PeerRequest turn(TurnProto turn) throws IOException {
-    for (PeerRequest.Turn.Step step : PeerRequest.Turn.Step.values()) {
-      if (step.code == turn.getStep()) {
-        List<ByteString> keys =
-            Stream.concat(Stream.of(turn.getKey()), turn.getMoreKeysList().stream()).toList();
-        return new PeerRequest.Turn(
-            step, turn.getNumber(), keys, turn.getProcess(), turn.getAgeNanos());
-      }
-    }
-    throw new IOException(
-        "malformed request: unknown operation code in a transaction's request to wait for a key");
+    return new PeerRequest.Turn(
+        ofCode(turn.getStep(), TURN_STEPS),
+        turn.getNumber(),
+        Stream.concat(Stream.of(turn.getKey()), turn.getMoreKeysList().stream()).toList(),
+        turn.getProcess(),
+        turn.getAgeNanos());
   }
 
   private static <T> T ofCode(int code, List<T> all) throws IOException {
@@ -402,7 +397,6 @@ public final class Wire {
             .setGroup(id(response.group()))
             .setSelf(response.self())
             .setLevel(response.level())
-            .setTableFormat(TABLE_FORMAT)
             .setIncarnation(response.start());
     for (GroupMember member : response.members().values()) {
       MembersProto.Member.Builder one =

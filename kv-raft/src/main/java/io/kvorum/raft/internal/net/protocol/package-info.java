@@ -9,8 +9,7 @@
  * message = 2 RequestProto | 2 AnswerProto        the first byte is the version
  * </pre>
  *
- * <p>A node refuses a message of another version as invalid, in version 2. An answer in version 1
- * would make a node of 0.10 switch to that version.
+ * <p>A node refuses a message of another version as invalid, in version 2.
  *
  * <p>Commands and replies are those of {@link io.kvorum.fsm.wire}. They and the content of blobs
  * travel as opaque bytes.
