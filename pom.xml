@@ -65,7 +65,8 @@
     <!-- Run time. -->
     <jspecify.version>1.0.1</jspecify.version>             <!-- null annotations -->
     <rocksdb.version>11.14.0</rocksdb.version>             <!-- storage engine -->
-    <ratis.version>3.3.0</ratis.version>                   <!-- consensus -->
+    <ratis.version>3.3.1</ratis.version>                   <!-- consensus -->
+    <ratis.metrics.version>3.3.0</ratis.metrics.version>   <!-- the counters of Ratis; its 3.3.1 did not resolve -->
     <slf4j.version>2.0.20</slf4j.version>                  <!-- logging facade -->
     <pcollections.version>5.0.0</pcollections.version>     <!-- persistent sorted map of the in-memory store -->
     <picocli.version>4.7.7</picocli.version>               <!-- command line of kv -->
@@ -164,7 +165,8 @@
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-proto</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
-      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
+      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.metrics.version}</version></dependency>
+      <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-api</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>

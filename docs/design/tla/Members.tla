@@ -1,7 +1,7 @@
 -------------------------------- MODULE Members --------------------------------
 (* SPDX-License-Identifier: Apache-2.0
 
-   How the members of a Raft group change under Ratis 3.3.0, and why one at a time. A change is logged
+   How the members of a Raft group change under Ratis 3.3, and why one at a time. A change is logged
    in two steps: an entry with the members before and after it, which majorities of both must hold, and
    then one with the new members alone. A leader that is elected between the two logs the new members
    at once, and commits them with their majority alone. With one member a change that does no harm:

@@ -35,6 +35,11 @@ public final class SimulatedStart {
     return KvorumClient.builder().simulated(scheduler, network);
   }
 
+  /** The first group, as a handle like those of the others. */
+  public static KvGroup first(KvNode node) {
+    return node.first();
+  }
+
   /** The Raft of the first group. */
   public static RaftGroup raft(KvNode node) {
     return node.groups().first().server();

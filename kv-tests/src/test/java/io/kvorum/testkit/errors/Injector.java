@@ -49,7 +49,8 @@ public final class Injector extends URLClassLoader {
 
   private static final Map<String, String> NAMED_POINTS =
       Map.of(
-          "RaftServerImpl.lambda$null$41", // the last stage of appendEntriesAsync in Ratis 3.3.0
+          "RaftServerImpl.lambda$appendEntriesAsync$41", // the last stage of appendEntriesAsync in
+          // Ratis 3.3.1
           HEARS,
           "AutoCloseableLock.close",
           UNLOCKS,

@@ -40,7 +40,7 @@ final class ForeignLibrariesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"rocksdbjni, rocksdbjni, 11.14.0, 7.9.2", "ratis, ratis-server, 3.3.0, 3.2.1"})
+  @CsvSource({"rocksdbjni, rocksdbjni, 11.14.0, 7.9.2", "ratis, ratis-server, 3.3.1, 3.2.1"})
   void aWrongVersionIsNamedBeforeAnyFileIsMade(
       String jars, String artifact, String needed, String found) throws Exception {
     assertThat(runWith("kafka|" + jars))

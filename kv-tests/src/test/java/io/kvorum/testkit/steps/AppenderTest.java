@@ -10,6 +10,8 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.SimulatedStart;
 import io.kvorum.raft.internal.ratis.RatisGroup;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.wire.Message;
+import io.kvorum.testkit.wire.Network;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -156,6 +158,44 @@ final class AppenderTest {
       assertThat(sent)
           .flatExtracting(AppendEntriesRequestProto::getEntriesList)
           .noneMatch(entry -> entry.getTerm() == term && entry.getIndex() == index);
+    }
+  }
+
+  /** Ratis takes a follower that was sent no checkpoint for one with a checkpoint at index 0. */
+  @Test
+  void aFollowerWithOnlyTheFirstEntryGetsACheckpoint() {
+    Set<String> first = ConcurrentHashMap.newKeySet(); // the leader of entry 0
+    isHeld =
+        message -> {
+          if (message.body() instanceof AppendEntriesRequestProto append
+              && append.getEntriesCount() > 0
+              && append.getEntries(0).getIndex() > 0) {
+            if (first.isEmpty()) {
+              first.add(message.from());
+            }
+            return !first.contains(message.to());
+          }
+          return first.contains(message.from()) && !message.isAnswer();
+        };
+    try (KvNode n1 = start("n1");
+        KvNode n2 = start("n2");
+        KvNode n3 = start("n3")) {
+      List<KvNode> all = List.of(n1, n2, n3);
+      await().atMost(PATIENCE).until(() -> !first.isEmpty());
+      List<KvNode> others = all.stream().filter(node -> !first.contains(node.id())).toList();
+      await().atMost(PATIENCE).until(() -> others.stream().anyMatch(KvNode::isLeader));
+      KvNode leader = others.stream().filter(KvNode::isLeader).findAny().orElseThrow();
+      KvNode behind = others.get(1 - others.indexOf(leader));
+      leader.kv().put(KEY, KEY);
+      RatisGroup raft = (RatisGroup) SimulatedStart.raft(leader);
+      raft.log().purge(leader.checkpoint(PATIENCE).index()).join();
+      assertThat(raft.firstIndex()).isOne();
+      assertThat(SimulatedStart.raft(behind).lastIndex()).isZero();
+
+      isHeld = message -> false;
+      network.reset(connection -> true);
+
+      await().atMost(PATIENCE).ignoreExceptions().until(() -> behind.kv().get(KEY) != null);
     }
   }
 

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.wire.Message;
+import io.kvorum.testkit.wire.Network;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -12,6 +12,8 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.wire.Message;
+import io.kvorum.testkit.wire.Network;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

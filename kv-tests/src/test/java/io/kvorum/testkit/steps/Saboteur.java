@@ -4,8 +4,10 @@ package io.kvorum.testkit.steps;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.powerloss.LiveRecord;
 import io.kvorum.testkit.steps.Case.Fault;
-import io.kvorum.testkit.steps.Message.Connection;
-import io.kvorum.testkit.steps.Message.Lane;
+import io.kvorum.testkit.wire.Message;
+import io.kvorum.testkit.wire.Message.Connection;
+import io.kvorum.testkit.wire.Message.Lane;
+import io.kvorum.testkit.wire.Network;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -39,7 +41,7 @@ final class Saboteur implements Network.Rules {
 
   private final Case plan;
   private final LiveRecord record;
-  private final Witness witness;
+  private final Onlooker onlooker;
   private final ToIntFunction<String> moments;
   private final Runnable read;
   private final Network network = new Network(this);
@@ -64,11 +66,15 @@ final class Saboteur implements Network.Rules {
    * @param read reads by lease, without waiting
    */
   Saboteur(
-      Case plan, LiveRecord record, Witness witness, ToIntFunction<String> moments, Runnable read) {
+      Case plan,
+      LiveRecord record,
+      Onlooker onlooker,
+      ToIntFunction<String> moments,
+      Runnable read) {
     this.read = read;
     this.plan = plan;
     this.record = record;
-    this.witness = witness;
+    this.onlooker = onlooker;
     this.moments = moments;
   }
 
@@ -225,7 +231,7 @@ final class Saboteur implements Network.Rules {
 
   @Override
   public void arrives(Message message) {
-    witness.hears(message);
+    onlooker.hears(message);
   }
 
   @Override
@@ -273,7 +279,7 @@ final class Saboteur implements Network.Rules {
 
   /* The connection that carries the leader's entries to the victim, or the victim's to another. */
   private Connection lineOf(String victim) {
-    String leader = Objects.requireNonNull(witness.leader());
+    String leader = Objects.requireNonNull(onlooker.leader());
     return new Connection(
         leader, leader.equals(victim) ? (victim.equals("n2") ? "n1" : "n2") : victim, Lane.RAFT);
   }

@@ -2,6 +2,7 @@
 package io.kvorum.testkit.steps;
 
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.testkit.wire.Message;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -119,6 +120,9 @@ final class Steps {
       return entry == null ? null : once(replica + " syncs " + entry);
     }
     String name = path.substring(path.lastIndexOf('/') + 1);
+    if (name.startsWith("raft-meta.bootstrap")) { // no start reads it
+      return null;
+    }
     for (String file : FILES) {
       if (name.startsWith(file)) {
         int count = counts.merge(replica + file, 1, Integer::sum);

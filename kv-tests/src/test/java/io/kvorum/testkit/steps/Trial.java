@@ -70,7 +70,7 @@ final class Trial implements AutoCloseable {
   private final List<Integer> ports = FreePorts.choose(5);
   private final List<String> broken = new CopyOnWriteArrayList<>();
   private final @Nullable TlsOptions tls;
-  private final Witness witness;
+  private final Onlooker onlooker;
   private final Saboteur saboteur;
   private final Map<String, LiveRecord.Folder> disks = new ConcurrentHashMap<>();
   private final Map<String, Path> directories = new ConcurrentHashMap<>();
@@ -92,8 +92,8 @@ final class Trial implements AutoCloseable {
     this.record = record;
     this.folder = Files.createDirectory(folder);
     this.tls = plan.hasTls() ? TestAuthority.forLoopback(folder.resolve("tls")) : null;
-    this.witness = new Witness(procedure::alwaysVotes, broken::add);
-    this.saboteur = new Saboteur(plan, record, witness, id -> disk(id).now(), this::readByLease);
+    this.onlooker = new Onlooker(procedure::alwaysVotes, broken::add);
+    this.saboteur = new Saboteur(plan, record, onlooker, id -> disk(id).now(), this::readByLease);
     for (String id : procedure.replicas()) {
       disks.put(id, record.create(folder.getFileName() + "-" + id, saboteur.listenerOf(id)));
       directories.put(id, disk(id).path().resolve("data"));
@@ -168,7 +168,7 @@ final class Trial implements AutoCloseable {
         .crashAt(
             saboteur.crashMoment(), plan.fault() == Fault.POWER ? Survivors.NONE : Survivors.ALL)
         .materialize(left);
-    witness.survives(victim, left);
+    onlooker.survives(victim, left);
     directories.put(victim, left.resolve("data"));
     start(victim);
   }
@@ -215,7 +215,7 @@ final class Trial implements AutoCloseable {
 
   /** A leader can lose its office again before the trial looks. */
   boolean hasLed(String id) {
-    return witness.hasLed(id);
+    return onlooker.hasLed(id);
   }
 
   /** Null lets every replica stand. */
@@ -366,7 +366,7 @@ final class Trial implements AutoCloseable {
   /** Purges the leader's log when it next reads the entries that this follower lacks. */
   void purgeUnderReader(String follower, long index) {
     new PurgeUnderReader(node("n1"), follower)
-        .begin(index, () -> witness.isKnownToLag(follower), () -> !hasEnded);
+        .begin(index, () -> onlooker.isKnownToLag(follower), () -> !hasEnded);
   }
 
   /** An operator's call. It is repeated until it succeeds, or the fault strikes. */
@@ -563,7 +563,7 @@ final class Trial implements AutoCloseable {
   }
 
   private @Nullable KvNode leader() {
-    String id = witness.leader();
+    String id = onlooker.leader();
     return id == null || !saboteur.isUp(id) ? null : started(id);
   }
 

@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -33,53 +35,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands a follower the messages of its leader one at a time. The messages of one stream come that
- * way by themselves; but a leader whose stream broke opens another and resends the unanswered
- * messages, while the follower may still work on those of the first stream. In Ratis 3.3.0 this
- * causes three faults, two of them unless it composes appends, which costs each append a change of
- * threads:
+ * Decides when a follower takes the next message of a leader; {@link FollowerSteps} then takes it.
+ * The messages of one stream come one at a time by themselves. But a leader whose stream broke
+ * opens another and resends the unanswered messages, while the follower's disk may still work on
+ * those of the first stream. Ratis does not expect that:
  *
  * <ul>
- *   <li>Two appends at once: the second fails, and the follower goes on believing that it is being
- *       appended to, so it never stands for election again.
  *   <li>An entry that is in the log already counts as appended, though its fsync may be under way.
- *       The leader takes the answer for an fsynced copy, and may commit entries that a power loss
- *       then takes back.
- *   <li>A checkpoint that is installed drops the appends that are under way, which never end then,
- *       with the same effect as the first fault.
+ *       The leader takes the answer for an fsynced copy.
+ *   <li>After a truncation, an entry counts as fsynced if an earlier one at its index was, and a
+ *       further append is queued behind it.
+ *   <li>A checkpoint that is installed drops the appends that are under way, and an order to stand
+ *       forgets them.
+ *   <li>A part that does not continue the current copy counts as under way for ever.
  * </ul>
  *
- * <p>So an append that repeats entries, and a part of a checkpoint, wait until nothing is under way
- * and the repeated entries are fsynced. Heartbeats pass.
- *
- * <p>A fourth fault comes with a checkpoint whose entries the log holds already, followed by more
- * entries, as when a former member comes back. Ratis would install the checkpoint, set the log's
- * writer back to the checkpoint's end, and keep the later entries: when the leader resends these,
- * they are never written, and never count as fsynced. But a checkpoint is of committed entries, and
- * a log that holds its last entry holds all of them; so they are committed here, and Ratis answers
- * that the checkpoint is installed.
- *
- * <p>A log that has another term at the checkpoint's index must go as a whole (figure 13 of the
- * Raft paper). Ratis drops only the files that end within the checkpoint, and as a leader would
- * pass the rest on. So such a log is truncated at that index before the installation. The earlier
- * entries stay until the checkpoint is in place, because some of them may be committed.
- *
- * <p>Ratis also takes the members from a part that it refuses. So a late part of a deposed leader
- * reaches Ratis without the members, and so does a part of a checkpoint that the log holds. An
- * order to stand for election waits for its turn too, because the members may be wrong until an
- * append has returned.
+ * <p>So an append that repeats or replaces entries, a part of a checkpoint and an order wait until
+ * nothing is under way and the repeated entries are fsynced. Heartbeats pass. A part of a copy that
+ * another one has overtaken ends its stream.
  *
  * <p>Each group has a turn of its own, so that a group with a slow disk holds up no other. A
  * message for a group that is not here goes to Ratis, which refuses it.
  *
  * <p>Thread-safe.
  */
-public final class AppendSequencer implements GrpcServices.Customizer, ServerInterceptor {
+final class AppendSequencer implements GrpcServices.Customizer, ServerInterceptor {
 
-  /** The state of the log that is appended to. */
-  public interface Log {
+  /** The replica that takes the messages. */
+  interface Log {
 
-    /** The term of its replica. */
+    /** Takes an append or a heartbeat in one step, in which Ratis handles the checked message. */
+    void append(AppendEntriesRequestProto append, Consumer<AppendEntriesRequestProto> ratis);
+
+    /** Likewise for a part of a checkpoint. The future tells when its truncation is done. */
+    void install(
+        InstallSnapshotRequestProto part,
+        BiConsumer<InstallSnapshotRequestProto, CompletableFuture<?>> ratis);
+
+    /** Likewise for an order to stand for election. False if the replica may not stand. */
+    boolean stand(Runnable ratis);
+
     long term();
 
     /** Index of the last entry that the log holds, fsynced or not. */
@@ -88,34 +83,27 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     /** Index of the last entry that was fsynced, of those before the last cut or of those after. */
     long fsyncedIndex();
 
+    /** The highest index at which an entry was truncated since the start; -1 for none. */
+    long truncatedUpTo();
+
     /** Whether the log holds this entry. */
     boolean holds(TermIndex entry);
-
-    /** Marks the entries up to this index as committed. The log holds them, fsynced. */
-    void commit(long index);
-
-    /** Begins to truncate the log where it conflicts with a part's checkpoint or members. */
-    CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part);
-
-    /** Runs Ratis's append of the entries from this index on; see {@link LogConfigurations}. */
-    void append(long first, Runnable append);
 
     /** How many appends have been begun for a leader and have not ended, a cut included. */
     int appendsUnderWay();
 
+    /** Whether it follows, while the thread of its own last election still runs. */
+    boolean isElectionEnding();
+
     /** Whether it follows the leader of this term, and has nothing to write down for that. */
-    default boolean follows(long term) {
-      return false;
-    }
+    boolean follows(long term);
 
     /** Whether its server still runs, and is not about to close. */
-    default boolean isAlive() {
-      return true;
-    }
+    boolean isAlive();
   }
 
   /** Hears of the parts of a checkpoint that come. */
-  public interface Parts {
+  interface Parts {
 
     /**
      * Called before a part is handed to Ratis. An exception ends the stream.
@@ -143,22 +131,22 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
    * @param maxWaitMillis how long a request waits; then its stream ends, and the leader opens the
    *     next
    */
-  public AppendSequencer(long maxWaitMillis) {
+  AppendSequencer(long maxWaitMillis) {
     this.maxWaitMillis = maxWaitMillis;
   }
 
   /** Adds a group; its messages wait until its log is connected. */
-  public void add(RaftGroupId group, Parts parts) {
+  void add(RaftGroupId group, Parts parts) {
     turns.put(group.toByteString(), new Turn(parts));
   }
 
   /** To be called once the group has a log. */
-  public void connect(RaftGroupId group, Log log) {
+  void connect(RaftGroupId group, Log log) {
     Objects.requireNonNull(turns.get(group.toByteString())).log = log;
   }
 
   /** Forgets a group. */
-  public void remove(RaftGroupId group) {
+  void remove(RaftGroupId group) {
     turns.remove(group.toByteString());
   }
 
@@ -171,6 +159,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     int idlePolls; // guarded by lock; that found the log idle, since no append was last under way
     long longUpTo = -1; // guarded by lock; the last entry of the last append that was not short
     CompletableFuture<?> truncation = CompletableFuture.completedFuture(null); // guarded by lock
+    String copy = ""; // guarded by lock; the id of the last checkpoint that has begun to arrive
 
     Turn(Parts parts) {
       this.parts = parts;
@@ -189,7 +178,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
    * @return whether it has run
    */
   boolean atOnce(AppendEntriesRequestProto append, Runnable handling) {
-    Turn turn = turns.get(append.getServerRequest().getRaftGroupId().getId());
+    Turn turn = turnOf(append);
     if (turn == null || !turn.lock.tryLock()) {
       return false;
     }
@@ -239,6 +228,7 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
     try {
       long last = log.lastIndex();
       return append.getEntries(0).getIndex() == last + 1
+          && !followsTruncation(append, log)
           && turn.truncation.isDone()
           && log.fsyncedIndex() >= Math.max(turn.longUpTo, last - MAX_QUEUED)
           && append.getSerializedSize() <= SHORT_BYTES;
@@ -257,6 +247,8 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+      private @Nullable Runnable order; // to stand for election
+
       @Override
       public void onCancel() {
         // A server that closes breaks off the streams to it. Ratis would warn of each.
@@ -271,92 +263,109 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
         Turn turn = turnOf(message);
         if (turn == null) {
           super.onMessage(message);
-          return;
+        } else if (message instanceof InstallSnapshotRequestProto part) {
+          inTurn(part, turn, log -> install(part, turn, log));
+        } else if (!(message instanceof AppendEntriesRequestProto append)) {
+          order = () -> inTurn(message, turn, this::stand);
+          super.onMessage(message);
+        } else if (append.getEntriesCount() > 0) {
+          inTurn(append, turn, log -> appendEntries(append, turn, log));
+        } else {
+          append(append, turn.log);
         }
+      }
+
+      /* Only now does gRPC hand Ratis the request of a call that has just one. */
+      @Override
+      public void onHalfClose() {
+        if (order == null) {
+          super.onHalfClose();
+        } else {
+          order.run();
+        }
+      }
+
+      /* A dropped message is the last of its stream: the next is asked for behind this call. */
+      private void inTurn(Object message, Turn turn, Consumer<Log> step) {
         turn.lock.lock();
         try {
-          // A dropped message is the last of its stream: the next is asked for behind this call.
-          if (message instanceof StartLeaderElectionRequestProto) {
-            super.onMessage(message);
-          } else if (mayGoOn(message, call, turn)) {
-            handOn(message, turn, Objects.requireNonNull(turn.log));
+          if (mayGoOn(message, call, turn)) {
+            step.accept(Objects.requireNonNull(turn.log));
           }
         } finally {
           turn.lock.unlock();
         }
       }
 
-      private void handOn(Q message, Turn turn, Log log) {
-        if (message instanceof InstallSnapshotRequestProto part) {
-          commitWhatIsHeld(part, log);
-          SnapshotChunkProto chunk = part.getSnapshotChunk();
-          turn.parts.beforePart(chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
-          // First, so that the leader's members replace those of any truncated entry.
-          Q checked = withoutOldMembers(message, log);
-          turn.truncation = log.truncateConflict(part);
-          // An installation drops the tasks that wait for the log's writer.
-          if (!chunk.getDone() || mayGoOn(message, call, turn)) {
-            super.onMessage(checked);
-          }
-        } else {
-          AppendEntriesRequestProto append = (AppendEntriesRequestProto) message;
-          long first = append.getEntries(0).getIndex();
-          if (append.getSerializedSize() > SHORT_BYTES) {
-            turn.longUpTo = first + append.getEntriesCount() - 1;
-          }
-          if (turn.idlePolls > 0 && log.appendsUnderWay() == 0) {
-            turn.idlePolls = 0; // on a busy follower, each poll may meet another append
-          }
-          append(first, message, log);
+      private void stand(Log log) {
+        if (!log.stand(super::onHalfClose)) {
+          call.close(Status.UNAVAILABLE.withDescription("it cannot stand now"), new Metadata());
         }
       }
 
-      private void append(long first, Q message, Log log) {
+      private void appendEntries(AppendEntriesRequestProto append, Turn turn, Log log) {
+        if (append.getSerializedSize() > SHORT_BYTES) {
+          turn.longUpTo = append.getEntriesList().getLast().getIndex();
+        }
+        if (turn.idlePolls > 0 && log.appendsUnderWay() == 0) {
+          turn.idlePolls = 0; // on a busy follower, each poll may meet another append
+        }
+        append(append, log);
+      }
+
+      private void append(AppendEntriesRequestProto append, @Nullable Log log) {
+        if (log == null) { // the replica is starting
+          call.close(Status.OK, new Metadata());
+          return;
+        }
         try {
-          log.append(first, () -> super.onMessage(message));
+          log.append(append, this::handOn);
         } catch (IllegalStateException e) {
           if (log.isAlive()) { // else the log is closed, and the stream ends with the server
             throw e;
           }
         }
       }
+
+      private void install(InstallSnapshotRequestProto part, Turn turn, Log log) {
+        SnapshotChunkProto chunk = part.getSnapshotChunk();
+        if (part.getLeaderTerm() >= log.term()) { // else it is refused, and disturbs no copy
+          if (chunk.getRequestIndex() == 0) {
+            turn.copy = chunk.getRequestId();
+          } else if (!turn.copy.equals(chunk.getRequestId())) {
+            call.close(Status.OK, new Metadata());
+            return;
+          }
+          turn.parts.beforePart(chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
+        }
+        log.install(
+            part,
+            (checked, truncation) -> {
+              turn.truncation = truncation;
+              // An installation drops the tasks that wait for the log's writer.
+              if (!chunk.getDone() || truncation.isDone() || mayGoOn(part, call, turn)) {
+                handOn(checked);
+              }
+            });
+      }
+
+      @SuppressWarnings("unchecked") // a checked message is of the same kind
+      private void handOn(Object message) {
+        super.onMessage((Q) message);
+      }
     };
   }
 
-  /* Null for a message that waits for no turn, such as a heartbeat. */
+  /* Null for a message that no leader sends, or whose group is not here. */
   private @Nullable Turn turnOf(Object message) {
-    RaftRpcRequestProto request = null;
-    if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
-      request = append.getServerRequest();
-    } else if (message instanceof InstallSnapshotRequestProto part) {
-      request = part.getServerRequest();
-    } else if (message instanceof StartLeaderElectionRequestProto order) {
-      request = order.getServerRequest();
-    }
+    RaftRpcRequestProto request =
+        switch (message) {
+          case AppendEntriesRequestProto append -> append.getServerRequest();
+          case InstallSnapshotRequestProto part -> part.getServerRequest();
+          case StartLeaderElectionRequestProto order -> order.getServerRequest();
+          default -> null;
+        };
     return request == null ? null : turns.get(request.getRaftGroupId().getId());
-  }
-
-  /* Under the turn's lock: no entry of a later leader comes between this check and Ratis's work. */
-  @SuppressWarnings("unchecked") // a part stays a part
-  private static <Q> Q withoutOldMembers(Q message, Log current) {
-    return message instanceof InstallSnapshotRequestProto part
-            && decide(part, current) != FollowerRule.Checkpoint.INSTALL
-        ? (Q) part.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
-        : message;
-  }
-
-  private static void commitWhatIsHeld(InstallSnapshotRequestProto part, Log current) {
-    if (decide(part, current) == FollowerRule.Checkpoint.COMMIT_LOG) {
-      current.commit(part.getSnapshotChunk().getTermIndex().getIndex());
-    }
-  }
-
-  private static FollowerRule.Checkpoint decide(InstallSnapshotRequestProto part, Log log) {
-    return FollowerRule.decide(
-        part.getLeaderTerm(),
-        log.term(),
-        part.hasSnapshotChunk()
-            && log.holds(TermIndex.valueOf(part.getSnapshotChunk().getTermIndex())));
   }
 
   /** Waits as long as the request has to. False when it has lost its stream, or loses it here. */
@@ -396,10 +405,17 @@ public final class AppendSequencer implements GrpcServices.Customizer, ServerInt
       return true; // the replica is starting
     }
     if (message instanceof AppendEntriesRequestProto append) {
-      return append.getEntries(0).getIndex() <= current.lastIndex()
+      return (append.getEntries(0).getIndex() <= current.lastIndex()
+              || followsTruncation(append, current))
           && isUnderWay(lastRepeated(append, current), current);
     }
-    return isUnderWay(current.lastIndex(), current); // a former leader may still be writing
+    return isUnderWay(current.lastIndex(), current) // a former leader may still be writing
+        || (message instanceof StartLeaderElectionRequestProto && current.isElectionEnding());
+  }
+
+  /* Whether the entry before this append has the index of a truncated one. */
+  private static boolean followsTruncation(AppendEntriesRequestProto append, Log log) {
+    return append.getEntries(0).getIndex() - 1 <= log.truncatedUpTo();
   }
 
   /*

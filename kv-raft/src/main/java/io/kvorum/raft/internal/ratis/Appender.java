@@ -507,15 +507,21 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   /* A newcomer that has confirmed nothing gets one even if the log would do. */
   private boolean needsCheckpoint() {
     long next = follower.getNextIndex();
-    if (next != unreadable
-        && matchIndex() >= 0
-        && next >= log.getStartIndex()
-        && getPrevious(next) != null) {
+    if (next != unreadable && matchIndex() >= 0 && next >= log.getStartIndex() && isLinked(next)) {
       return false;
     }
     SnapshotInfo newest = getServer().getStateMachine().getLatestSnapshot();
     return newest != null
-        && (shouldInstallSnapshot(true) || (next == unreadable && next <= newest.getIndex()));
+        && (shouldInstallSnapshot(true)
+            || ((next == unreadable || !isLinked(next)) && next <= newest.getIndex()));
+  }
+
+  /*
+   * Whether an append from this index on can name the entry before it. Ratis's own rule takes a
+   * follower that was sent no checkpoint for one that has a checkpoint at index 0.
+   */
+  private boolean isLinked(long next) {
+    return next == RaftLog.LEAST_VALID_LOG_INDEX || getPrevious(next) != null;
   }
 
   /* The checkpoint was sent when it was the newest, and its last entry need not be in the log. */
@@ -610,9 +616,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   @Override
   public Replication.@Nullable Batch read(long first, long last) throws RaftLogIOException {
     TermIndex previous = getPrevious(first);
-    if (previous == null
-        && first > RaftLog.LEAST_VALID_LOG_INDEX
-        && first != follower.getSnapshotIndex() + 1) {
+    if (previous == null && first > RaftLog.LEAST_VALID_LOG_INDEX) {
       return null;
     }
     List<LogEntryProto> entries =

@@ -10,8 +10,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 
 /**
- * Keeps a follower's configuration in step with its log. During an append Ratis 3.3.0 forgets three
- * kinds of configurations, and then counts the members of an earlier time:
+ * Keeps a follower's configuration in step with its log. During an append Ratis forgets three kinds
+ * of configurations, and then counts the members of an earlier time:
  *
  * <ul>
  *   <li>those that the append brings, if it also truncates the log;
@@ -21,7 +21,7 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
  */
 record LogConfigurations(RaftServer.Division server, RatisElection election) {
 
-  /** Runs an append whose first entry has this index. One append at a time. */
+  /** Runs an append whose first entry has this index, within its step. */
   void keepAcross(long first, Runnable append) {
     RaftLog log = server.getRaftLog();
     long next = log.getNextIndex();

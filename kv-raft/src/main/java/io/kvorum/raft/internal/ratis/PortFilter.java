@@ -117,7 +117,6 @@ final class PortFilter implements ServerInterceptor {
           call.request(1); // Ratis would refuse it, and warn of a leader that it does not recognize
         } else if (mayPass(message, caller)) {
           super.onMessage(message);
-          afterChangeOfLog(message);
         } else {
           closed = true;
           call.close(refusal(message, caller), new Metadata());
@@ -268,18 +267,6 @@ final class PortFilter implements ServerInterceptor {
       return gate != null && gate.follows(header.getRequestorId().toStringUtf8(), term, leader);
     } catch (IOException | IllegalStateException e) { // the replica has failed, or is closing
       return false;
-    }
-  }
-
-  /* Entries and checkpoints may bring other members. Ratis has taken them over by now. */
-  private void afterChangeOfLog(Object message) {
-    RaftRpcRequestProto header =
-        message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0
-            ? append.getServerRequest()
-            : message instanceof InstallSnapshotRequestProto part ? part.getServerRequest() : null;
-    VoteGate gate = header == null ? null : gateFor(header);
-    if (gate != null) {
-      gate.updateTimer();
     }
   }
 }

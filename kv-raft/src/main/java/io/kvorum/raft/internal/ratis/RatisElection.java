@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The role, term, vote, configuration and election timer of a Ratis server, by reflection. All
  * names are looked up at once, so a replica does not start on a Ratis that is built otherwise.
  *
- * <p>The timer's methods are for any thread. The others run in {@link #exclusively}.
+ * <p>The timer's methods are for any thread. The others run {@link #inOneStep}.
  */
 final class RatisElection {
 
@@ -45,6 +45,7 @@ final class RatisElection {
   private final Field heard;
   private final Method startAsPeer;
   private final Method setRole;
+  private final Method setFirstElection;
   private final Method changeToFollower;
   private final Method shouldSendShutdown;
   private final Method getLastEntry;
@@ -55,7 +56,7 @@ final class RatisElection {
   private final Method setRaftConf;
 
   private volatile boolean isHeld; // written under this
-  private volatile Object lastCandidacy = new Object();
+  private volatile CompletableFuture<?> formerElection = CompletableFuture.completedFuture(null);
 
   RatisElection(RaftServer.Division server) throws IOException {
     this.server = server;
@@ -84,6 +85,7 @@ final class RatisElection {
       heard = RatisInternals.field(timer, "lastRpcTime");
       startAsPeer = RatisInternals.method(type, "startAsPeer", RaftPeerRole.class);
       setRole = RatisInternals.method(type, "setRole", RaftPeerRole.class, Object.class);
+      setFirstElection = RatisInternals.method(type, "setFirstElection", Object.class);
       changeToFollower =
           RatisInternals.method(
               type,
@@ -113,10 +115,23 @@ final class RatisElection {
   /** Keeps the follower from becoming a candidate, or allows it again. */
   synchronized void holdTimer(boolean hold) {
     isHeld = hold;
+    updateTimer();
+  }
+
+  private synchronized void updateTimer() {
+    boolean waits = isHeld || !hasEnded();
     Object timer = follower.get();
     if (timer != null) {
-      int _ = appendsOf(timer).updateAndGet(count -> hold ? count | HOLD : count & ~HOLD);
+      int _ = appendsOf(timer).updateAndGet(count -> waits ? count | HOLD : count & ~HOLD);
     }
+  }
+
+  /**
+   * Whether the thread of the last election that a step has closed is gone. Until then no other
+   * election may begin: that thread may have won, and would make a leader of any candidate.
+   */
+  boolean hasEnded() {
+    return formerElection.isDone();
   }
 
   boolean isTimerHeld() {
@@ -158,39 +173,34 @@ final class RatisElection {
 
   // ---- role, term and vote -------------------------------------------------------------------
 
-  /** Reads or changes role, term and vote. */
-  interface Change<T> {
-    T run() throws IOException;
+  /** Reads or changes role, term, vote, members or log. */
+  interface Step<T, E extends Exception> {
+    T run() throws E;
   }
 
   /**
-   * Runs while nothing else changes role, term or vote. The monitor of the server is not enough: a
-   * candidate raises and writes its term under a lock of its election alone.
+   * Runs while the replica takes no other step. Ratis takes its own steps under the monitor of the
+   * server, except that a candidate raises its term and counts its votes under a lock of its
+   * election. So a step holds both. Steps do not nest.
    */
   @SuppressWarnings("ReferenceEquality")
-  <T> T exclusively(Change<T> change) throws IOException {
+  <T, E extends Exception> T inOneStep(Step<T, E> step) throws E {
     while (true) {
-      Object candidacy = noteCandidacy();
-      synchronized (candidacy) { // first, as in Ratis
+      Object first = lockOfElection();
+      synchronized (first) { // in Ratis's order
         synchronized (server) {
-          if (noteCandidacy() == candidacy) {
-            return change.run();
+          if (lockOfElection() == first) {
+            return step.run();
           }
         }
       }
     }
   }
 
-  /**
-   * Returns the lock of the newest election. An election that was ended may still be writing its
-   * term.
-   */
-  Object noteCandidacy() {
+  /* A closed election writes nothing more: it was closed under its lock, or by its own thread. */
+  private Object lockOfElection() {
     Object election = candidate.get();
-    if (election != null) {
-      lastCandidacy = read(lockOfCandidate, election);
-    }
-    return lastCandidacy;
+    return election == null ? server : read(lockOfCandidate, election);
   }
 
   /** Makes a listener a follower, and likewise a server that waits to hear that it is a member. */
@@ -207,17 +217,30 @@ final class RatisElection {
   }
 
   /**
-   * Becomes a follower in this term, in memory. The future tells when the old role has ended.
-   *
-   * @param restartsTimer whether the timer of a follower begins anew
+   * Becomes a follower in this term, in memory, and does not wait for the thread of the old role. A
+   * follower keeps its timer, which counts its appends under way.
    */
-  CompletableFuture<?> follow(long term, boolean restartsTimer, String reason) {
-    Object oldRole =
-        call(changeToFollower, server, term, restartsTimer, false, reason, new AtomicBoolean());
-    synchronized (this) {
-      holdTimer(isHeld);
+  void follow(long term, String reason) {
+    boolean stands = server.getInfo().isCandidate();
+    Object ended = call(changeToFollower, server, term, false, false, reason, new AtomicBoolean());
+    if (stands) {
+      formerElection = (CompletableFuture<?>) Objects.requireNonNull(ended);
+      var _ = formerElection.thenRun(this::updateTimer);
     }
-    return (CompletableFuture<?>) Optional.ofNullable(oldRole).orElseThrow();
+    updateTimer();
+  }
+
+  /** Has a follower wait a whole election timeout from now on. */
+  void restartTimer() {
+    call(setFirstElection, server, "a candidate"); // ends the short timeouts of a start
+    Object timer = follower.get();
+    try {
+      if (timer != null) { // else the server is closing
+        heard.set(timer, Timestamp.currentTime());
+      }
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /** Whether the leader still hears a majority. If not, it steps down. */

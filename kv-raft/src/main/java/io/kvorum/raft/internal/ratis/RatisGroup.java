@@ -15,7 +15,6 @@ import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -36,7 +35,6 @@ import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
@@ -53,18 +51,16 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.rpc.CallId;
-import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /** One group in the Ratis server of a node. */
-public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
+public final class RatisGroup implements RaftGroup {
 
   private final RaftServer server;
   private final RaftServer.Division division;
@@ -76,6 +72,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private final @Nullable RaftPeer own;
   private final Followers followers;
   private final AppendOnce appends;
+  private final FollowerSteps steps;
 
   /*
    * Every request gets a call id of its own and is never sent twice, so Ratis's retry cache, which
@@ -88,6 +85,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   private volatile @Nullable FastPaths shortcuts;
   private volatile CommitLimit limit = CommitLimit.NONE;
   private volatile Consumer<Throwable> failed = Scheduler.SYSTEM::report;
+  private volatile Runnable logChanged = () -> {};
   private final AtomicInteger proposing = new AtomicInteger();
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
@@ -116,6 +114,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     this.self = server.getId();
     this.election = new RatisElection(division);
     this.appends = new AppendOnce(division);
+    this.steps = new FollowerSteps(this);
   }
 
   /** To be called once, as soon as the server has started; see {@link RatisVoter}. */
@@ -124,6 +123,34 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     appends.watchWriter();
     voter = new RatisVoter(this, failed);
     shortcuts = new FastPaths(this, followers);
+  }
+
+  /** Has each step that may change the members end with this action. */
+  void onLogChange(Runnable action) {
+    logChanged = action;
+  }
+
+  void logChanged() {
+    logChanged.run();
+  }
+
+  /** Stops the replica. */
+  void fail(Throwable cause) {
+    failed.accept(cause);
+  }
+
+  /** Whether this is the newest term that survives a loss of power. */
+  boolean isDurable(long term) {
+    RaftVoter started = voter;
+    return started != null && started.durableTerm() == term;
+  }
+
+  /** Makes the present term durable. */
+  void syncTerm() throws IOException {
+    RaftVoter started = voter;
+    if (started != null) {
+      started.syncTermAndVote();
+    }
   }
 
   /** Whether a thread is handing a command to Ratis. */
@@ -158,6 +185,10 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
 
   RaftServer.Division division() {
     return division;
+  }
+
+  FollowerSteps steps() {
+    return steps;
   }
 
   RatisElection election() {
@@ -235,13 +266,8 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   }
 
   @Override
-  public boolean holds(TermIndex entry) {
-    return division.getRaftLog().contains(entry);
-  }
-
-  @Override
   public boolean holds(LogPosition position) {
-    return holds(TermIndex.valueOf(position.term(), position.index()));
+    return log().contains(TermIndex.valueOf(position.term(), position.index()));
   }
 
   @Override
@@ -254,64 +280,6 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   public void commit(long index) {
     var _ = division.getRaftLog().updateCommitIndex(index, term(), false);
     Optional.ofNullable(shortcuts).ifPresent(FastPaths::wakeUpdater);
-  }
-
-  @Override
-  public boolean follows(long term) {
-    RaftVoter started = voter;
-    DivisionInfo info = division.getInfo();
-    return started != null
-        && started.durableTerm() == term
-        && info.getCurrentTerm() == term
-        && info.isFollower()
-        && info.isAlive()
-        && info.getLeaderId() != null;
-  }
-
-  @Override
-  public void append(long first, Runnable append) {
-    new LogConfigurations(division, election).keepAcross(first, append);
-  }
-
-  @Override
-  public CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part) {
-    try {
-      return election.exclusively( // so that this replica does not begin to lead meanwhile
-          () -> {
-            long conflict = part.getLeaderTerm() < term() || isElected() ? -1 : firstConflict(part);
-            return conflict > commitIndex()
-                ? log().truncate(conflict)
-                : CompletableFuture.completedFuture(conflict);
-          });
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /* -1 if none shows. Ratis stores the part's members, and cannot start with others at their index. */
-  private long firstConflict(InstallSnapshotRequestProto part) throws IOException {
-    TermIndex last = TermIndex.valueOf(part.getSnapshotChunk().getTermIndex());
-    if (!part.hasSnapshotChunk() || holds(last)) {
-      return -1;
-    }
-    LogEntryProto members = part.getLastRaftConfigurationLogEntryProto();
-    if (members.hasConfigurationEntry()
-        && members.getIndex() > commitIndex()
-        && members.getIndex() < last.getIndex()) {
-      LogEntryProto own = log().get(members.getIndex());
-      if (own != null
-          && own.hasConfigurationEntry()
-          && !LogProtoUtils.toRaftConfiguration(own)
-              .equals(LogProtoUtils.toRaftConfiguration(members))) {
-        return members.getIndex();
-      }
-    }
-    return log().getTermIndex(last.getIndex()) == null ? -1 : last.getIndex();
-  }
-
-  @Override
-  public int appendsUnderWay() {
-    return election.appendsUnderWay();
   }
 
   @Override
@@ -401,7 +369,7 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
     } else if (cause instanceof ReconfigurationInProgressException) {
       throw new UnavailableException(CHANGE_UNDER_WAY, cause);
     }
-    // Ratis 3.3.0 keeps appenders of members that left under this leader, and stops those of a
+    // Ratis keeps appenders of members that left under this leader, and stops those of a
     // change that failed; under the next leader all is new.
     boolean needsLeader =
         cause instanceof IllegalStateException || cause instanceof ReconfigurationTimeoutException;
@@ -483,9 +451,18 @@ public final class RatisGroup implements RaftGroup, AppendSequencer.Log {
   }
 
   /** Hands this replica a heartbeat of its leader that did not come by Ratis's own service. */
-  CompletableFuture<AppendEntriesReplyProto> hear(AppendEntriesRequestProto heartbeat)
-      throws IOException {
-    return questions.appendEntriesAsync(heartbeat);
+  CompletableFuture<AppendEntriesReplyProto> hear(AppendEntriesRequestProto heartbeat) {
+    CompletableFuture<CompletableFuture<AppendEntriesReplyProto>> asked = new CompletableFuture<>();
+    steps.append(
+        heartbeat,
+        checked -> {
+          try {
+            asked.complete(questions.appendEntriesAsync(checked));
+          } catch (IOException e) {
+            asked.completeExceptionally(e);
+          }
+        });
+    return asked.thenCompose(answer -> answer);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.File;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -36,15 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Things that Ratis 3.3.0 offers no call for, by reflection. If the JVM forbids the access, a
- * replica works without them, and the log says so once. {@link RatisElection} has the reflective
- * calls that a replica cannot do without.
+ * Things that Ratis offers no call for, by reflection. If the JVM forbids the access, a replica
+ * works without them, and the log says so once. {@link RatisElection} has the reflective calls that
+ * a replica cannot do without.
  */
 final class RatisInternals {
 
   private static final Logger LOG = LoggerFactory.getLogger(RatisInternals.class);
-  private static final String SEGMENTS =
-      "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$";
   private static final String OWN_CACHES = "each group keeps a full-size log cache on the heap";
 
   static final String NO_WRITER =
@@ -58,14 +55,32 @@ final class RatisInternals {
   /** Has the updater of a server wait on this signal from now on; false if it does not. */
   static boolean replaceSignalOfUpdater(RaftServer.Division server, AwaitForSignal signal) {
     try {
-      Object updater =
-          ((Supplier<?>) valueOf(valueOf(server, "state"), "stateMachineUpdater")).get();
+      Object updater = updaterOf(server);
       field(updater.getClass(), "awaitForSignal").set(updater, signal);
       return true;
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("an entry may be applied 100 ms late, and commits need an extra thread switch", e);
       return false;
     }
+  }
+
+  /**
+   * Ends the updater of a closing server, if it has failed. One that fails after the close has
+   * begun spins, and the close waits for it. May block.
+   */
+  static void endFailedUpdater(RaftServer.Division server) {
+    try {
+      Object updater = updaterOf(server);
+      if (valueOf(updater, "state").toString().equals("EXCEPTION")) {
+        method(updater.getClass(), "stopAndJoin").invoke(updater);
+      }
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("a close can hang if the disk fails meanwhile", e);
+    }
+  }
+
+  private static Object updaterOf(RaftServer.Division server) throws ReflectiveOperationException {
+    return ((Supplier<?>) valueOf(valueOf(server, "state"), "stateMachineUpdater")).get();
   }
 
   /** The pool in which a server ends its appends. */
@@ -78,7 +93,10 @@ final class RatisInternals {
     }
   }
 
-  /** Ends the thread that bounds the cache of a log, and has a pool do its work. */
+  /**
+   * Ends the thread that bounds the cache of a log, and has a pool do its work. A close of the log
+   * waits for that thread under the log's lock, for which the thread may be waiting.
+   */
   static void evictOn(Executor threads, RaftLog log) {
     try {
       Method evict = method(log.getClass(), "checkAndEvictCache");
@@ -105,23 +123,7 @@ final class RatisInternals {
       field(log.getClass(), "cacheEviction").set(log, pooled);
       own.close();
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("each group keeps a thread for its cache", e);
-    }
-  }
-
-  /** Wakes the thread that writes a log, with the task to purge no files. */
-  static void wakeWriter(RaftLog log) {
-    try {
-      Object writer = valueOf(log, "fileLogWorker");
-      Class<?> files = Class.forName(SEGMENTS + "TruncationSegments");
-      Constructor<?> listing =
-          files.getDeclaredConstructor(
-              String.class, Class.forName(SEGMENTS + "SegmentFileInfo"), List.class);
-      listing.setAccessible(true);
-      method(writer.getClass(), "purge", files)
-          .invoke(writer, listing.newInstance("close", null, List.of()));
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("closing a replica takes up to a second longer", e);
+      missed("each group keeps a thread for its cache, which can hang a close", e);
     }
   }
 

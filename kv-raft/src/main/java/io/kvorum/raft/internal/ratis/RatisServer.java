@@ -16,10 +16,12 @@ import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.HeapSensor;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -95,6 +97,8 @@ final class RatisServer implements Environment.Raft {
         RaftGroup.valueOf(id, settings.members().stream().map(RatisServer::peer).toList());
     RaftProperties properties =
         RaftSettings.of(settings, context.memory(), context.directory().raft());
+    // Ratis would refuse other members than at an earlier start. A newcomer asks for today's.
+    Files.deleteIfExists(context.directory().log(settings).resolve("raft-meta.bootstrap"));
     hosted.put(id.getUuid(), group);
     appends.add(id, group.stateMachine()::beforePart);
     boolean isFirst = built == null;
@@ -105,7 +109,8 @@ final class RatisServer implements Environment.Raft {
     }
     RatisGroup added = new RatisGroup(server(), id, members.getPeer(server().getId()), followers);
     groups.put(id.getUuid(), added);
-    appends.connect(id, added);
+    added.onLogChange(() -> inbox.gates().updateTimer(id.getUuid()));
+    appends.connect(id, added.steps());
     if (isFirst) {
       server().start();
       node.scheduler()
@@ -119,9 +124,8 @@ final class RatisServer implements Environment.Raft {
         .every(
             RatisThreads.POLL_NANOS,
             new RatisThreads(added.division(), group.stateMachine(), context.scheduler())::poll);
-    // The first group has longer entries, its buffer is budgeted, and one thread is a small gain.
-    if (!isFirst) {
-      RatisInternals.evictOn(threads, added.log());
+    RatisInternals.evictOn(threads, added.log());
+    if (!isFirst) { // the first group has longer entries, and its buffer is budgeted
       buffers.share(added.division().getRaftLog());
     }
     caches.put(
@@ -234,10 +238,7 @@ final class RatisServer implements Environment.Raft {
   @Override
   public void remove(UUID group) throws IOException {
     RaftGroupId id = RaftGroupId.valueOf(group);
-    RatisGroup ending = groups.remove(group);
-    if (ending != null) {
-      LogClosing.hasten(ending, node.scheduler());
-    }
+    Optional.ofNullable(groups.remove(group)).ifPresent(this::watchClose);
     hosted.remove(group);
     caches.remove(group);
     appends.remove(id);
@@ -248,11 +249,24 @@ final class RatisServer implements Environment.Raft {
                     client, server().getId(), CallId.getAndIncrement(), id, false, false));
   }
 
+  /* Until the group has stopped, or the node's timer. */
+  private void watchClose(RatisGroup group) {
+    node.scheduler()
+        .later(
+            RatisThreads.POLL_NANOS,
+            () -> {
+              if (!group.hasStopped()) {
+                threads.execute(() -> RatisInternals.endFailedUpdater(group.division()));
+                watchClose(group);
+              }
+            });
+  }
+
   @Override
   public void close() throws IOException {
     heartbeats.close();
     caches.clear();
-    groups.values().forEach(group -> LogClosing.hasten(group, node.scheduler()));
+    groups.values().forEach(this::watchClose);
     try {
       if (built != null) {
         server().close();

@@ -19,17 +19,9 @@ final class RatisVersion {
 
   private static final Logger LOG = LoggerFactory.getLogger(RatisVersion.class);
   private static final String GROUP = "org.apache.ratis";
-  private static final String VERSION = "3.3.0";
+  private static final String VERSION = "3.3.1";
   private static final List<String> MODULES =
-      List.of(
-          "server",
-          "server-api",
-          "common",
-          "proto",
-          "client",
-          "grpc",
-          "metrics-api",
-          "metrics-default");
+      List.of("server", "server-api", "common", "proto", "client", "grpc", "metrics-api");
 
   /** Netty, gRPC and protobuf. A later version is accepted, so that security fixes can be taken. */
   private static final RequiredLibrary THIRD_PARTY =

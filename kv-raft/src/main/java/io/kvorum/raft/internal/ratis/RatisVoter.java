@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.fsm.checkpoint.DiskFailure;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.RaftVoter.Vote;
@@ -12,7 +11,6 @@ import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -102,7 +100,6 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
   /* Ratis fsyncs the file and renames it, and then holds the written values in memory. */
   @Override
   public void syncTermAndVote() throws IOException {
-    var _ = election.noteCandidacy(); // each request of a candidate comes by here
     if (stored().equals(durable)) {
       return;
     }
@@ -124,28 +121,24 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
     if (term <= durableTerm() && server.term() == durableTerm()) {
       return;
     }
-    // The appenders must end before the log is cut. Not under the monitor, which they may wait for.
-    CompletableFuture<?> appenders = election.exclusively(() -> becomeFollower(term));
-    var _ = Blocking.join(appenders);
-  }
-
-  /* Returns the end of this replica's appenders, if the replica has led. */
-  private CompletableFuture<?> becomeFollower(long term) throws IOException {
-    checkAlive();
-    CompletableFuture<?> appenders = CompletableFuture.completedFuture(null);
-    if (term > server.term()) {
-      boolean leads = server.isElected();
-      CompletableFuture<?> oldRole = election.follow(term, false, "leader of a later term");
-      appenders = leads ? oldRole : appenders;
-      store(election::writeTermAndVote);
-    }
-    syncTermAndVote();
-    return appenders;
+    var _ =
+        election.inOneStep(() -> {
+          checkAlive();
+          if (term > server.term()) {
+            election.follow(term, "leader of a later term");
+          }
+          // Also a term that Ratis has entered by itself, and has failed to write.
+          if (stored().getTerm() < server.term()) {
+            store(election::writeTermAndVote);
+          }
+          syncTermAndVote();
+          return true;
+        });
   }
 
   @Override
   public Vote vote(VoteRequest request) throws IOException {
-    Vote reply = election.exclusively(() -> reply(request, decide(request)));
+    Vote reply = election.inOneStep(() -> reply(request, decide(request)));
     LOG.debug(
         "{}: {} of term {} for {}: {}",
         division.getMemberId(),
@@ -161,11 +154,11 @@ final class RatisVoter implements RaftVoter, VoteRule.Voter {
     VoteRule.Decision decision = VoteRule.decide(request, this);
     if (decision.entersTerm()) {
       RaftPeerId candidate = RaftPeerId.valueOf(request.candidate());
-      // An election of its own may need a timeout to end. The answer does not wait for that.
-      var _ = election.follow(request.term(), true, "candidate " + candidate);
+      election.follow(request.term(), "candidate " + candidate);
       if (decision.grants()) {
         election.grantVote(candidate);
       }
+      election.restartTimer(); // last: the former leader is forgotten, and gets no promise by it
       store(election::writeTermAndVote);
     }
     syncTermAndVote();

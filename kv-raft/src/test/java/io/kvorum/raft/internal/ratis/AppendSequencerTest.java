@@ -32,6 +32,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -42,6 +44,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -94,6 +97,7 @@ final class AppendSequencerTest {
   @AfterEach
   void stop() throws Exception {
     machine.append.complete(null);
+    machine.truncation.complete(null);
     machine.fsync.complete(null);
     channel.shutdownNow();
     server.close();
@@ -336,14 +340,109 @@ final class AppendSequencerTest {
               told.add(copy + " " + last);
               done.join();
             }));
-    var _ = append().get(); // so the part is refused for its old term
-    InstallSnapshotRequestProto.Builder part = part(TERM - 1, at(TERM - 1, 7)).toBuilder();
+    var _ = append().get(); // so the part is not needed
+    InstallSnapshotRequestProto.Builder part = part(TERM, at(TERM, 0)).toBuilder();
     part.getSnapshotChunkBuilder().setRequestId("copy").setDone(true);
     CompletableFuture<InstallSnapshotReplyProto> answer = send(part.build());
     Awaitility.await().untilAsserted(() -> assertThat(told).containsExactly("copy true"));
     assertWaits(answer);
     done.complete(null);
-    assertThat(answer.get().getResult()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
+    assertThat(answer.get().getResult()).isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+
+    send(part.setLeaderTerm(TERM - 1).build()).get();
+    assertThat(told).as("a late part must not delete the files of a newer copy").hasSize(1);
+  }
+
+  /** Ratis would count it as under way for ever, and so never stand or take a copy again. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPartOfAnOvertakenCopyEndsItsStream(boolean isControl) throws Exception {
+    start(isControl ? null : appends(LONG_MILLIS, NO_PARTS));
+    send(partOf("first", 0)).get();
+    send(partOf("first", 1)).get();
+    send(partOf("second", 0)).get();
+
+    assertThatThrownBy(send(partOf("first", 2))::get).isInstanceOf(ExecutionException.class);
+
+    assertThat(send(partOf("second", 1)).get().getResult())
+        .isEqualTo(InstallSnapshotResult.SUCCESS);
+    RatisElection election = new RatisElection(server.getDivision(GROUP));
+    assertThat(election.appendsUnderWay()).isEqualTo(isControl ? 1 : 0);
+  }
+
+  private InstallSnapshotRequestProto partOf(String copy, int number) {
+    InstallSnapshotRequestProto.Builder part = part(TERM, at(TERM, 7)).toBuilder();
+    part.getSnapshotChunkBuilder().setRequestId(copy).setRequestIndex(number);
+    return part.build();
+  }
+
+  @Test
+  void aLatePartOfAPurgedCheckpointLeavesTheMembersAlone() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    send(TERM - 1, null, entries(TERM - 1, 0, 3)).get();
+    send(TERM, at(TERM - 1, 2), List.of(threeMembers(TERM, 3))).get();
+    RaftLog log = server.getDivision(GROUP).getRaftLog();
+    assertThat(log.updateCommitIndex(3, TERM, false)).isTrue();
+    Awaitility.await().until(() -> server.getDivision(GROUP).getInfo().getLastAppliedIndex() == 3);
+    log.purge(1_024).get(); // Ratis skips a shorter purge
+    assertThat(log.getStartIndex()).isEqualTo(3);
+    LogEntryProto.Builder older = threeMembers(TERM - 1, 0).toBuilder();
+    older.getConfigurationEntryBuilder().removePeers(2);
+
+    send(part(TERM, at(TERM - 1, 2)).toBuilder()
+            .setLastRaftConfigurationLogEntryProto(older)
+            .build())
+        .get();
+
+    assertMembers(3);
+  }
+
+  /** A new role would forget them. */
+  @Test
+  void anOrderToStandWaitsForAppends() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    var _ = appendThatIsHeld();
+    Reply<StartLeaderElectionReplyProto> order = new Reply<>();
+
+    RaftServerProtocolServiceGrpc.newStub(channel)
+        .startLeaderElection(
+            StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderLastEntry(at(TERM, 0))
+                .build(),
+            order);
+
+    assertWaits(order.answer);
+    machine.fsync.complete(null);
+    assertThat(order.answer.get().getServerReply().getSuccess()).isTrue();
+  }
+
+  /** The control's answer leaves while the fsync of the replacing entry is held. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anEntryThatReplacesAnFsyncedOneIsAnsweredWhenItIsFsynced(boolean isControl)
+      throws Exception {
+    start(isControl ? null : appends(LONG_MILLIS, NO_PARTS));
+    send(TERM, null, entries(TERM, 0, 4)).get();
+    machine.truncation = new CompletableFuture<>();
+    machine.hold();
+    long next = TERM + 1;
+    CompletableFuture<AppendEntriesReplyProto> cut = send(next, at(TERM, 0), entries(next, 1, 1));
+    Awaitility.await().until(() -> lastIndex() == 1);
+    CompletableFuture<AppendEntriesReplyProto> behind =
+        send(next, at(next, 1), entries(next, 2, 1));
+    assertWaits(behind);
+    Awaitility.await().until(() -> lastIndex() == (isControl ? 2 : 1));
+
+    machine.truncation.complete(null);
+
+    if (isControl) {
+      assertThat(cut.get().getMatchIndex()).isOne();
+    } else {
+      assertWaits(cut);
+    }
+    machine.fsync.complete(null);
+    assertThat(behind.get().getMatchIndex()).isEqualTo(2);
   }
 
   /** Where Ratis counts no appends, as for a member that does not know yet that it is one. */
@@ -353,7 +452,10 @@ final class AppendSequencerTest {
     start(appends);
     appends.connect(
         GROUP,
-        logThat(new RatisGroup(server, GROUP, null, new Followers()), "appendsUnderWay", () -> 0));
+        logThat(
+            new RatisGroup(server, GROUP, null, new Followers()).steps(),
+            "appendsUnderWay",
+            () -> 0));
     CompletableFuture<AppendEntriesReplyProto> first = appendThatIsHeld();
     CompletableFuture<InstallSnapshotReplyProto> part = send(part(TERM, at(TERM, 0)));
     assertWaits(part);
@@ -380,7 +482,7 @@ final class AppendSequencerTest {
     appends.connect(
         GROUP,
         logThat(
-            new RatisGroup(server, GROUP, null, new Followers()),
+            new RatisGroup(server, GROUP, null, new Followers()).steps(),
             "lastIndex",
             () -> {
               throw new IllegalStateException("the log is expected to be opened but it is CLOSED");
@@ -515,7 +617,7 @@ final class AppendSequencerTest {
     start(appends);
     RatisGroup group = new RatisGroup(server, GROUP, null, new Followers());
     group.started(failure -> {});
-    appends.connect(GROUP, group);
+    appends.connect(GROUP, group.steps());
     Predicate<AppendEntriesRequestProto> isTaken = append -> appends.atOnce(append, () -> {});
     AppendEntriesRequestProto next = request(TERM, at(TERM, 0), entries(TERM, 1, 1));
     AppendEntriesRequestProto heartbeat = request(TERM, null, List.of());
@@ -568,7 +670,7 @@ final class AppendSequencerTest {
             .setStateMachine(machine)
             .build();
     if (appends != null) {
-      appends.connect(GROUP, new RatisGroup(server, GROUP, null, new Followers()));
+      appends.connect(GROUP, new RatisGroup(server, GROUP, null, new Followers()).steps());
     }
     server.start();
     int port = server.getServerRpc().getInetSocketAddress().getPort();
@@ -681,6 +783,7 @@ final class AppendSequencerTest {
 
     volatile CompletableFuture<Void> append = CompletableFuture.completedFuture(null);
     volatile CompletableFuture<Void> fsync = CompletableFuture.completedFuture(null);
+    volatile CompletableFuture<Void> truncation = CompletableFuture.completedFuture(null);
     final CompletableFuture<Void> appending = new CompletableFuture<>();
     volatile CompletableFuture<Void> fsyncing = new CompletableFuture<>();
 
@@ -700,6 +803,11 @@ final class AppendSequencerTest {
     @Override
     public StateMachine.DataApi data() {
       return this;
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(long index) {
+      return truncation;
     }
 
     @Override

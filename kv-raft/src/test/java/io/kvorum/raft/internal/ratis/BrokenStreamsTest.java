@@ -3,12 +3,9 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -33,7 +30,14 @@ class BrokenStreamsTest {
     RaftGroupId group = RaftGroupId.randomId();
     AppendSequencer appends = new AppendSequencer(1);
     appends.add(group, (copy, bytes, last) -> {});
-    appends.connect(group, new EmptyLog(alive));
+    appends.connect(
+        group,
+        new IdleLog() {
+          @Override
+          public boolean isAlive() {
+            return alive;
+          }
+        });
     AtomicInteger told = new AtomicInteger();
     appends
         .interceptCall(
@@ -48,45 +52,5 @@ class BrokenStreamsTest {
                 })
         .onCancel();
     return told.get();
-  }
-
-  private record EmptyLog(boolean isAlive) implements AppendSequencer.Log {
-    @Override
-    public long term() {
-      return 0;
-    }
-
-    @Override
-    public long lastIndex() {
-      return -1;
-    }
-
-    @Override
-    public long fsyncedIndex() {
-      return -1;
-    }
-
-    @Override
-    public boolean holds(TermIndex entry) {
-      return false;
-    }
-
-    @Override
-    public void commit(long index) {}
-
-    @Override
-    public void append(long first, Runnable append) {
-      append.run();
-    }
-
-    @Override
-    public CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part) {
-      return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public int appendsUnderWay() {
-      return 0;
-    }
   }
 }

@@ -3,14 +3,12 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.util.ProtoUtils;
@@ -18,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** An append counts as lost only if it stays under way while the log has nothing to do. */
-final class LostAppendTest implements AppendSequencer.Log {
+final class LostAppendTest extends IdleLog {
 
   private final AppendSequencer sequencer = new AppendSequencer(1_000);
   private final RaftGroupId group = RaftGroupId.randomId();
@@ -119,29 +117,9 @@ final class LostAppendTest implements AppendSequencer.Log {
   }
 
   @Override
-  public long term() {
-    return 1;
-  }
-
-  @Override
-  public boolean holds(TermIndex entry) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public void commit(long index) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public CompletableFuture<?> truncateConflict(InstallSnapshotRequestProto part) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public void append(long first, Runnable append) {
+  public void append(AppendEntriesRequestProto append, Consumer<AppendEntriesRequestProto> ratis) {
     underWay++;
-    last = first;
-    fsynced = first;
+    last = append.getEntries(0).getIndex();
+    fsynced = last;
   }
 }

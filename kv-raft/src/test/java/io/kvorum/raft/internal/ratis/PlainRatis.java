@@ -124,6 +124,11 @@ record PlainRatis(RaftServer server, RaftServer.Division division) implements Au
   /** Sends entries in their term, and commits none. A new term begins a new file of the log. */
   CompletableFuture<AppendEntriesReplyProto> append(List<LogEntryProto> entries)
       throws IOException {
+    return server.appendEntriesAsync(request(entries).build());
+  }
+
+  /** The message of {@link #append}. */
+  AppendEntriesRequestProto.Builder request(List<LogEntryProto> entries) {
     AppendEntriesRequestProto.Builder request =
         AppendEntriesRequestProto.newBuilder()
             .setServerRequest(header("n2"))
@@ -134,7 +139,7 @@ record PlainRatis(RaftServer server, RaftServer.Division division) implements Au
     if (previous != null) {
       request.setPreviousLog(previous.toProto());
     }
-    return server.appendEntriesAsync(request.build());
+    return request;
   }
 
   @Override

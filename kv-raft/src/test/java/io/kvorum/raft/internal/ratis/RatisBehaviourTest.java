@@ -13,7 +13,6 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.raft.ReservedPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,12 +28,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
-import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
@@ -46,7 +42,6 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -55,13 +50,8 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.CallId;
-import org.apache.ratis.rpc.RpcFactory;
-import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.server.leader.LeaderState;
-import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
@@ -273,7 +263,7 @@ final class RatisBehaviourTest {
   void aCandidateWritesTermAndVoteAndThenAsksThroughItsTransport() throws Exception {
     CompletableFuture<String> fileWhenAsked = new CompletableFuture<>();
     Path file = storage.resolve(GROUP.getUuid() + "/current/raft-meta");
-    Voter voter =
+    AnsweredByTheTest.Voter voter =
         request -> {
           if (!request.getPreVote()) {
             fileWhenAsked.complete(Files.readString(file));
@@ -557,9 +547,8 @@ final class RatisBehaviourTest {
     patiently().until(() -> ratis.division().getInfo().isLeaderReady());
   }
 
-  private void answerVotesBy(Voter voter) {
-    var _ = parameters.put("voter", voter, Voter.class);
-    RaftConfigKeys.Rpc.setType(settings, new AnsweredByTheTest());
+  private void answerVotesBy(AnsweredByTheTest.Voter voter) {
+    AnsweredByTheTest.install(settings, parameters, voter);
   }
 
   private RaftRpcReplyProto vote(RaftRpcRequestProto header) throws IOException {
@@ -676,60 +665,6 @@ final class RatisBehaviourTest {
 
   private interface Action {
     void run() throws Exception;
-  }
-
-  private interface Voter {
-    boolean grants(RequestVoteRequestProto request) throws IOException;
-  }
-
-  /**
-   * Ratis's transport, but requests for votes go to the {@link Voter} in the parameters, and
-   * appends fail.
-   */
-  public static final class AnsweredByTheTest implements RpcType {
-
-    @Override
-    public String name() {
-      return getClass().getName();
-    }
-
-    @Override
-    public RpcFactory newFactory(Parameters parameters) {
-      Voter voter = parameters.getNonNull("voter", Voter.class);
-      return new GrpcFactory(parameters) {
-        @Override
-        public GrpcServices newRaftServerRpc(RaftServer server) {
-          GrpcServices real = super.newRaftServerRpc(server);
-          return (GrpcServices)
-              Proxy.newProxyInstance(
-                  GrpcServices.class.getClassLoader(),
-                  new Class<?>[] {GrpcServices.class},
-                  (proxy, method, arguments) ->
-                      switch (method.getName()) {
-                        case "requestVote" -> answer((RequestVoteRequestProto) arguments[0], voter);
-                        case "appendEntries" -> throw new IOException("no follower answers");
-                        default -> method.invoke(real, arguments);
-                      });
-        }
-
-        @Override
-        public LogAppender newLogAppender(
-            RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
-          return LogAppender.newLogAppenderDefault(server, leader, follower); // uses the proxy
-        }
-      };
-    }
-
-    private static RequestVoteReplyProto answer(RequestVoteRequestProto request, Voter voter)
-        throws IOException {
-      return RequestVoteReplyProto.newBuilder()
-          .setServerReply(
-              RaftRpcReplyProto.newBuilder()
-                  .setReplyId(request.getServerRequest().getReplyId())
-                  .setSuccess(voter.grants(request)))
-          .setTerm(request.getCandidateTerm())
-          .build();
-    }
   }
 
   /** Runs the test's code where Ratis calls it. Ratis asks {@code fsync} behind each fsync. */

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RatisVersionTest {
 
   @ParameterizedTest
-  @CsvSource({"server, 3.3.1", "grpc, 3.3.0-SNAPSHOT", "thirdparty-misc, 1.0.9"})
+  @CsvSource({"server, 3.3.0", "grpc, 3.3.1-SNAPSHOT", "thirdparty-misc, 1.0.9"})
   void oneArtifactOfAnotherVersionIsRefused(String module, String version) {
     assertThatThrownBy(() -> RatisVersion.check(with(module, version)))
         .isInstanceOf(StoreFailedException.class)

@@ -115,8 +115,8 @@ public final class Plants {
     code.visitInsn(type.getOpcode(IRETURN));
   }
 
-  /** Compiles the edited sources into a folder. Called before the simulation's JVM starts. */
-  static synchronized void compileEdits(List<String> plants, Path classes, String classPath)
+  /** Compiles the edited sources into a folder. Called before the JVM that loads them starts. */
+  public static synchronized void compileEdits(List<String> plants, Path classes, String classPath)
       throws IOException {
     Map<String, String> sources = new TreeMap<>();
     for (String plant : plants) {

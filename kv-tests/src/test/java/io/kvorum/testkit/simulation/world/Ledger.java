@@ -6,17 +6,20 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.group.log.StoredMembers;
 import io.kvorum.testkit.simulation.kernel.Kernel;
+import io.kvorum.testkit.witness.Witness;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Watches all replicas of a deployment, and fails the seed as soon as one of Raft's invariants is
- * broken: a term has one leader, a leader holds all that was committed, and all replicas commit the
- * same entry at an index. A second cluster of the same name breaks them, too.
+ * broken. A {@link Witness} judges the messages of each group. This class adds what only the
+ * replicas' insides show: a leader holds all that was applied, and all replicas apply the same
+ * entry at an index. A second cluster of the same name breaks the invariants, too.
  */
 public final class Ledger {
 
@@ -28,12 +31,16 @@ public final class Ledger {
 
   private static final long LAG_MILLIS = 1_000;
 
-  private static final class Group {
-    final Map<Long, String> leaders = new HashMap<>();
+  private final class Group {
+    final Witness witness;
     final Map<Long, LogEntryProto> entries = new HashMap<>();
     LogPosition newest = LogPosition.NONE;
     long membersIndex = -1;
     Set<String> voters = Set.of();
+
+    Group(String name) {
+      witness = new Witness((rule, facts) -> fail(rule + " in " + name + ": " + facts));
+    }
   }
 
   private final Map<String, Group> groups = new TreeMap<>();
@@ -50,16 +57,21 @@ public final class Ledger {
     this.judges = judges;
   }
 
+  /** Tells the witness of a group what a replica sends. A crashed process sends nothing. */
+  void tell(Endpoint where, String name, Consumer<Witness> message) {
+    if (!where.isGone) {
+      message.accept(groups.computeIfAbsent(name, Group::new).witness);
+    }
+  }
+
   void elected(Endpoint where, String name, long term, SimReplica leader) {
     if (where.isGone) {
       return;
     }
     Kernel.current().count(ELECTED);
-    Group group = groups.computeIfAbsent(name, _ -> new Group());
-    String other = group.leaders.put(term, leader.self());
-    if (other != null) {
-      fail("term " + term + " of " + name + " is led by " + other + " and by " + leader.self());
-    } else if (term > group.newest.term() && leader.lastIndex() < group.newest.index()) {
+    Group group = groups.computeIfAbsent(name, Group::new);
+    group.witness.leads(leader.self(), term);
+    if (term > group.newest.term() && leader.lastIndex() < group.newest.index()) {
       fail(leader.self() + " leads " + name + " without the committed entry " + group.newest);
     }
   }
@@ -68,7 +80,7 @@ public final class Ledger {
     if (where.isGone) {
       return;
     }
-    Group group = groups.computeIfAbsent(name, _ -> new Group());
+    Group group = groups.computeIfAbsent(name, Group::new);
     LogEntryProto other = group.entries.putIfAbsent(entry.getIndex(), entry);
     if (other != null && !other.equals(entry)) {
       fail(

@@ -27,6 +27,7 @@ import io.kvorum.testkit.simulation.world.RaftMessage.Candidacy;
 import io.kvorum.testkit.simulation.world.RaftMessage.Install;
 import io.kvorum.testkit.simulation.world.RaftMessage.OfLeader;
 import io.kvorum.testkit.simulation.world.RaftMessage.TakeOver;
+import io.kvorum.testkit.witness.Witness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -120,6 +121,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
     node.meet(settings.memberAddresses());
     membersChanged();
     restartTimer(0);
+    tell(witness -> witness.forget(self())); // a bad day may have replaced its disk
   }
 
   static List<RaftPeerProto> peers(Map<String, String> addresses) {
@@ -163,7 +165,19 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
   }
 
   void send(String to, RaftMessage.Body body) {
+    tell(witness -> {
+      if (body instanceof Append append) {
+        witness.sends(
+            self(), to, append.term(), append.previous(), append.entries(), append.committed());
+      } else if (body instanceof Install copy) {
+        witness.sendsCheckpoint(self(), to, copy.term(), copy.position());
+      }
+    });
     var _ = node.send(id, to, body);
+  }
+
+  private void tell(Consumer<Witness> message) {
+    node.ledger().tell(node.endpoint(), settings.cluster(), message);
   }
 
   /** The way back to this replica. */
@@ -286,14 +300,14 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
     for (LogEntryProto entry : append.entries()) {
       LogEntryProto own = log.get(entry.getIndex());
       if (own != null && own.getTerm() != entry.getTerm()) {
-        if (entry.getIndex() <= commitIndex) {
+        if (!FollowerRule.mayTruncate(entry.getIndex(), commitIndex, leads())) {
           throw new AssertionError(
               self()
                   + " is to drop entry "
                   + entry.getIndex()
                   + " of "
                   + settings.cluster()
-                  + ", which is committed");
+                  + ", as its leader or although it is committed");
         }
         kernel.count("rare: a log is truncated");
         log.truncate(entry.getIndex());
@@ -311,6 +325,13 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
         () -> {
           if (log.term == append.term()) {
             commit(committed);
+            tell(witness -> {
+              if (!append.entries().isEmpty()) {
+                LogEntryProto last = append.entries().getLast();
+                witness.confirms(self(), log.term, new LogPosition(last.getTerm(), matched));
+              }
+              witness.commits(self(), log.term, commitIndex);
+            });
             node.reply(append.answer(), new Ack(log.term, true, matched, commitIndex));
           }
         };
@@ -358,9 +379,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
 
   private void install(Install copy) throws IOException {
     long index = copy.position().index();
-    if (index > commitIndex
-        && FollowerRule.decide(copy.term(), log.term, holds(copy.position()))
-            == FollowerRule.Checkpoint.INSTALL) {
+    if (FollowerRule.needsCheckpoint(index, commitIndex, holds(copy.position()))) {
       kernel.count("rare: a checkpoint is installed");
       note("installs the checkpoint at " + index);
       isInstalling = true;
@@ -484,6 +503,7 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
     if (!isPreVote) {
       log.term++;
       log.votedFor = self();
+      tell(witness -> witness.asks(self(), log.term, log.last()));
     }
     Set<String> granted = new HashSet<>(Set.of(self()));
     Runnable count =
@@ -585,6 +605,8 @@ final class SimReplica implements RaftGroup, RaftVoter, VoteRule.Voter {
       heardNanos = nanos();
       if (decision.grants()) {
         log.votedFor = request.candidate();
+        tell(witness ->
+            witness.grants(self(), request.candidate(), request.term(), request.lastEntry()));
       }
     }
     return answer(request, decision.grants());

@@ -63,7 +63,7 @@ public final class StoredMembers {
   /**
    * The newest configuration entry that the replica has applied, or got with a checkpoint.
    *
-   * @throws StoreCorruptException if its file is cut or empty; Ratis would start without members
+   * @throws StoreCorruptException if its file is cut or empty
    */
   public static Optional<LogEntryProto> applied(Path log) throws IOException {
     Path file = log.resolve(FILE);

@@ -5,7 +5,7 @@
  * damage. {@link io.kvorum.raft.internal.group.log.RaftLogTail} tells the two apart: the first is
  * cut off, the second is refused with the name of the file.
  *
- * <p>The format, which is that of Ratis 3.3.0:
+ * <p>The format, which is that of Ratis 3.3:
  *
  * <pre>
  * segment  = "RaftLog1" record* 00*                    the zeros are preallocated, not yet written

@@ -83,6 +83,14 @@ public final class Gates {
     return gate;
   }
 
+  /** See {@link VoteGate#updateTimer}. A gate that comes later looks for itself. */
+  public void updateTimer(UUID group) {
+    VoteGate gate = gates.get(group);
+    if (gate != null) {
+      gate.updateTimer();
+    }
+  }
+
   /**
    * The gate for an incoming message; null if its group is not here, the sender has another
    * history, or the message is meant for another replica. Raft would answer that one, too, and the

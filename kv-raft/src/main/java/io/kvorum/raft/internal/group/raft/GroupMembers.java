@@ -80,7 +80,7 @@ public final class GroupMembers {
 
   /**
    * Changes the voters and the learners. No member may change between voter and learner in one
-   * step: a leader of Ratis 3.3.0 that is elected meanwhile finds the member twice, and cannot
+   * step: a leader of Ratis 3.3.1 that is elected meanwhile finds the member twice, and cannot
    * start.
    */
   @SuppressWarnings("ReferenceEquality")

@@ -4,16 +4,6 @@ package io.kvorum.raft.internal.group.rules;
 /** The decisions of a follower that are not left to Ratis. */
 public final class FollowerRule {
 
-  /** What a follower does with a checkpoint of a leader. */
-  public enum Checkpoint {
-    /** The log holds the checkpoint's last entry, and so all of them. They are committed. */
-    COMMIT_LOG,
-    /** The sender was deposed. */
-    REFUSE,
-    /** The checkpoint replaces the log, the state and the members. */
-    INSTALL
-  }
-
   private FollowerRule() {}
 
   /** Whether the leader may be told of an entry in the log. It takes the answer for an fsync. */
@@ -21,10 +11,16 @@ public final class FollowerRule {
     return index <= fsynced;
   }
 
-  public static Checkpoint decide(long termOfSender, long term, boolean holdsLastEntry) {
-    if (holdsLastEntry) {
-      return Checkpoint.COMMIT_LOG;
-    }
-    return termOfSender < term ? Checkpoint.REFUSE : Checkpoint.INSTALL;
+  /** Whether the log may lose its entries from this index on. If not, the replica must stop. */
+  public static boolean mayTruncate(long index, long committed, boolean leads) {
+    return index > committed && !leads;
+  }
+
+  /**
+   * Whether a checkpoint that ends at this index replaces the log, the state and the members. If
+   * not, the replica has all its entries already, and they are committed.
+   */
+  public static boolean needsCheckpoint(long index, long committed, boolean holdsLastEntry) {
+    return index > committed && !holdsLastEntry;
   }
 }

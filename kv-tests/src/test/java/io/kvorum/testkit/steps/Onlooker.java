@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.steps;
 
+import io.kvorum.testkit.wire.Message;
+import io.kvorum.testkit.wire.RatisWitness;
+import io.kvorum.testkit.witness.Witness;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -9,8 +12,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -22,30 +27,38 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.jspecify.annotations.Nullable;
 
-/** Judges Raft's rules by the messages that arrive. Thread-safe. */
-final class Witness {
+/**
+ * Follows the messages that arrive in a trial, and shows them to the witness of Raft's rules. It
+ * also judges what a crash has left of a term and a vote. Thread-safe.
+ */
+final class Onlooker {
 
   private final Predicate<String> alwaysVotes;
   private final Consumer<String> broken;
+  private final RatisWitness witness;
 
   // guarded by this
-  private final TreeMap<Long, String> leaders = new TreeMap<>();
   private final Set<String> behind = new HashSet<>();
   private final Map<String, Long> terms = new HashMap<>(); // the highest that each has told
-  private final Map<String, Map<Long, String>> votes = new HashMap<>();
 
-  Witness(Predicate<String> alwaysVotes, Consumer<String> broken) {
+  Onlooker(Predicate<String> alwaysVotes, Consumer<String> broken) {
     this.alwaysVotes = alwaysVotes;
     this.broken = broken;
+    this.witness = new RatisWitness(broken);
   }
 
   /** The leader of the highest term so far; null before the first. */
-  synchronized @Nullable String leader() {
+  @Nullable String leader() {
+    SortedMap<Long, String> leaders = leaders();
     return leaders.isEmpty() ? null : leaders.lastEntry().getValue();
   }
 
-  synchronized boolean hasLed(String replica) {
-    return leaders.containsValue(replica);
+  boolean hasLed(String replica) {
+    return leaders().containsValue(replica);
+  }
+
+  private SortedMap<Long, String> leaders() {
+    return witness.ask(Witness::leaders).stream().findAny().orElseGet(TreeMap::new);
   }
 
   /** Whether a replica has told a leader that it lacks entries. */
@@ -54,13 +67,10 @@ final class Witness {
   }
 
   synchronized void hears(Message message) {
+    witness.hears(message);
     String sender = message.from();
     if (message.body() instanceof AppendEntriesRequestProto append) {
       tells(sender, append.getLeaderTerm());
-      String before = leaders.put(append.getLeaderTerm(), sender);
-      if (before != null && !before.equals(sender)) {
-        broken.accept("term " + append.getLeaderTerm() + " has two leaders");
-      }
       if (append.getInitializing() && alwaysVotes.test(message.to())) { // its appender has failed
         broken.accept(sender + " takes the voter " + message.to() + " for a newcomer");
       }
@@ -73,28 +83,13 @@ final class Witness {
       tells(sender, reply.getTerm());
     } else if (message.body() instanceof RequestVoteRequestProto vote) {
       tells(sender, vote.getCandidateTerm());
-      if (!vote.getPreVote()) {
-        votes(sender, vote.getCandidateTerm(), sender);
-      }
     } else if (message.body() instanceof RequestVoteReplyProto reply) {
       tells(sender, reply.getTerm());
-      if (reply.getServerReply().getSuccess()
-          && message.request() instanceof RequestVoteRequestProto vote
-          && !vote.getPreVote()) {
-        votes(sender, vote.getCandidateTerm(), message.to());
-      }
     }
   }
 
   private void tells(String replica, long term) {
     terms.merge(replica, term, Math::max);
-  }
-
-  private void votes(String voter, long term, String candidate) {
-    String before = votes.computeIfAbsent(voter, id -> new HashMap<>()).put(term, candidate);
-    if (before != null && !before.equals(candidate)) {
-      broken.accept(voter + " has voted for " + before + " and " + candidate + " in term " + term);
-    }
   }
 
   /**
@@ -114,7 +109,11 @@ final class Witness {
     }
     long term = Long.parseLong(stored.getProperty("term", "0"));
     long told = terms.getOrDefault(replica, 0L);
-    String vote = votes.getOrDefault(replica, Map.of()).get(term);
+    String vote =
+        witness.ask(group -> Optional.ofNullable(group.voteOf(replica, term))).stream()
+            .flatMap(Optional::stream)
+            .findAny()
+            .orElse(null);
     if (term < told) {
       broken.accept(replica + " has told of term " + told + ", and its disk says " + term);
     } else if (vote != null && !vote.equals(stored.getProperty("votedFor"))) {

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.testkit.steps;
+package io.kvorum.testkit.wire;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.net.tls.Wiretap;
-import io.kvorum.testkit.steps.Message.Connection;
-import io.kvorum.testkit.steps.Message.Lane;
+import io.kvorum.testkit.wire.Message.Connection;
+import io.kvorum.testkit.wire.Message.Lane;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -38,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  * The messages between real nodes of this process, one by one. A message can be held, and those
  * behind it in its stream wait as they would in TCP. It is lost only with its whole call.
  */
-final class Network {
+public final class Network {
 
   /** Decides about the messages. Any thread. */
-  interface Rules {
+  public interface Rules {
 
     /** A message has left its sender. The result is asked until it lets the message arrive. */
     BooleanSupplier sent(Message message);
@@ -53,11 +55,20 @@ final class Network {
 
     /** It arrives now. */
     default void arrives(Message message) {}
+
+    /**
+     * The threads on which a node gets all its requests. Null for the network's own thread, which
+     * all nodes of the process share.
+     */
+    default @Nullable Executor threadsOf(String node) {
+      return null;
+    }
   }
 
   private static final Metadata.Key<String> CALLER =
       Metadata.Key.of("caller", Metadata.ASCII_STRING_MARSHALLER);
   private static final String OWN_SERVICE = "io.kvorum.Peer";
+  private static final long CANCELLATION_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final Executor LATE_DELIVERY =
       Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "late-delivery");
@@ -68,12 +79,12 @@ final class Network {
   private final Rules rules;
   private final Set<Call<?, ?>> calls = ConcurrentHashMap.newKeySet();
 
-  Network(Rules rules) {
+  public Network(Rules rules) {
     this.rules = rules;
   }
 
   /** Has all messages of a node pass here. */
-  KvNode.Builder connect(String id, KvNode.Builder node) {
+  public KvNode.Builder connect(String id, KvNode.Builder node) {
     Metadata name = new Metadata();
     name.put(CALLER, id);
     ServerInterceptor port =
@@ -91,7 +102,7 @@ final class Network {
   }
 
   /** Asks again about the messages that are held. To be called every few milliseconds. */
-  void look() {
+  public void look() {
     for (Call<?, ?> call : calls) {
       call.requests.look();
       call.answers.look();
@@ -99,7 +110,7 @@ final class Network {
   }
 
   /** Breaks the calls on these connections. What they hold is lost. */
-  void reset(Predicate<Connection> chosen) {
+  public void reset(Predicate<Connection> chosen) {
     for (Call<?, ?> call : calls) {
       Connection connection = call.connection;
       if (connection != null && chosen.test(connection)) {
@@ -113,14 +124,16 @@ final class Network {
   /* One direction of a call. */
   private static final class Stream {
     private final Runnable reset;
+    private final @Nullable Executor threads;
 
     // guarded by this
     private final Queue<Delivery> held = new ArrayDeque<>();
     private boolean isDelivering;
     private boolean isBroken;
 
-    Stream(Runnable reset) {
+    Stream(Runnable reset, @Nullable Executor threads) {
       this.reset = reset;
+      this.threads = threads;
     }
 
     void send(BooleanSupplier mayArrive, Runnable arrive) {
@@ -133,12 +146,12 @@ final class Network {
           return;
         }
       }
-      deliver();
+      Objects.<Executor>requireNonNullElse(threads, Runnable::run).execute(this::deliver);
     }
 
     void look() {
       if (claim()) {
-        LATE_DELIVERY.execute(this::deliver);
+        Objects.requireNonNullElse(threads, LATE_DELIVERY).execute(this::deliver);
       }
     }
 
@@ -176,16 +189,24 @@ final class Network {
   private final class Call<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final @Nullable String caller; // Ratis's calls name it in their messages
     private final String callee;
-    private final Stream requests = new Stream(this::reset);
-    private final Stream answers = new Stream(this::reset);
+    private final Stream requests;
+    private final Stream answers = new Stream(this::reset, null);
     private final Map<Long, Object> unanswered = new ConcurrentHashMap<>();
     private volatile @Nullable Connection connection;
+    private volatile long arrivedNanos = System.nanoTime(); // of the last request
     private boolean isClosed; // guarded by this
 
     Call(ServerCall<Q, A> call, @Nullable String caller, String callee) {
       super(call);
       this.caller = caller;
       this.callee = callee;
+      this.requests = new Stream(this::reset, rules.threadsOf(callee));
+    }
+
+    /* The caller's cancellation travels behind a request that was held. */
+    @Override
+    public boolean isCancelled() {
+      return super.isCancelled() && System.nanoTime() - arrivedNanos > CANCELLATION_NANOS;
     }
 
     Listener<Q> listener(Listener<Q> node) {
@@ -196,7 +217,13 @@ final class Network {
           if (message != null && rules.refuses(message)) {
             reset();
           } else {
-            pass(requests, message, () -> node.onMessage(request));
+            pass(
+                requests,
+                message,
+                () -> {
+                  arrivedNanos = System.nanoTime();
+                  node.onMessage(request);
+                });
           }
         }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.testkit.steps;
+package io.kvorum.testkit.wire;
 
 import org.jspecify.annotations.Nullable;
 
@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param body a message of Ratis, or a request or answer of Kvorum's own service
  * @param request what an answer belongs to; null for a request
  */
-record Message(Connection connection, Object body, @Nullable Object request) {
+public record Message(Connection connection, Object body, @Nullable Object request) {
 
   /** The connections that one replica makes to another. */
-  enum Lane {
+  public enum Lane {
     /** Entries and votes. */
     RAFT,
     HEARTBEATS,
@@ -23,21 +23,21 @@ record Message(Connection connection, Object body, @Nullable Object request) {
   }
 
   /** One connection, with the replica that has made it. */
-  record Connection(String caller, String callee, Lane lane) {
-    boolean joins(String replica) {
+  public record Connection(String caller, String callee, Lane lane) {
+    public boolean joins(String replica) {
       return caller.equals(replica) || callee.equals(replica);
     }
   }
 
-  boolean isAnswer() {
+  public boolean isAnswer() {
     return request != null;
   }
 
-  String from() {
+  public String from() {
     return isAnswer() ? connection.callee() : connection.caller();
   }
 
-  String to() {
+  public String to() {
     return isAnswer() ? connection.caller() : connection.callee();
   }
 }
