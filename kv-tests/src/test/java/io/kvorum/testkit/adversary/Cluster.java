@@ -21,7 +21,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -60,7 +59,7 @@ final class Cluster implements AutoCloseable {
   private final Trace trace;
   private final List<String> founders;
   private final Map<String, Integer> ports = new ConcurrentHashMap<>();
-  private final SortedMap<String, KvNode> running = new ConcurrentSkipListMap<>();
+  private final Map<String, KvNode> running = new ConcurrentHashMap<>();
 
   /** The nodes that must run in a calm, whether they run now or not. */
   final SortedSet<String> members = new ConcurrentSkipListSet<>();
