@@ -122,8 +122,12 @@ final class Adversary implements Network.Rules, AutoCloseable {
   public void arrives(Message message) {
     trace.note("arrives", message);
     Episode now = episode;
-    if (now != null && !message.isAnswer() && happens(message.to(), Verb.GETS, Kind.of(message))) {
-      holds.begin(message.to(), now.headStartMillis(), null).await();
+    if (!message.isAnswer()) {
+      Kind kind = Kind.of(message);
+      Site.handles(kind);
+      if (now != null && happens(message.to(), Verb.GETS, kind)) {
+        holds.begin(message.to(), now.headStartMillis(), null).await();
+      }
     }
   }
 
@@ -152,10 +156,10 @@ final class Adversary implements Network.Rules, AutoCloseable {
     String node = name.find() ? name.group() : null;
     Delay delay = now.ofThread(site, node, node != null && isRestless(node));
     if (delay != null) {
-      trace.pause(thread + " pauses at " + site.place());
+      trace.pause(thread + " pauses at " + site.name());
       boolean _ = node != null && happens(node, Verb.PAUSES, null);
       holds.begin(Objects.requireNonNullElse(node, thread), delay.millis(), delay.end()).await();
-      trace.note(thread + " goes on from " + site.place());
+      trace.note(thread + " goes on from " + site.name());
     }
   }
 

@@ -127,7 +127,7 @@ final class Episode {
    */
   boolean hasChosen(Site site) {
     double share = site.passes() < RARE_PASSES * number ? 4 * sites : sites;
-    return share > 0 && new SplittableRandom(salt + site.place().hashCode()).nextDouble() < share;
+    return share > 0 && new SplittableRandom(salt + site.name().hashCode()).nextDouble() < share;
   }
 
   /**
