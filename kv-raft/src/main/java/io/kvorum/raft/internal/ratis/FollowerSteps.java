@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.group.rules.FollowerRule;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,7 +22,7 @@ import org.apache.ratis.server.raftlog.LogProtoUtils;
  * <ol>
  *   <li><b>F1.</b> A message whose term has passed changes neither the log nor the members.
  *   <li><b>F2.</b> The log is never truncated on a leader, or at a committed entry. The replica
- *       stops instead, before anything has changed.
+ *       stops instead, before the log has changed, and stays stopped after a restart.
  *   <li><b>F3.</b> No step waits for the thread of a former role, which may need a step itself.
  *   <li><b>F4.</b> The election timer knows of new members before the step ends.
  * </ol>
@@ -81,11 +80,11 @@ final class FollowerSteps implements AppendSequencer.Log {
       giveWayTo(term);
       if (FollowerRule.needsCheckpoint(last.getIndex(), group.commitIndex(), holds(last))) {
         ratis.accept(part, conflict == NONE ? NO_TRUNCATION : group.log().truncate(conflict));
-        group.logChanged();
       } else {
         group.commit(last.getIndex()); // Ratis then answers that it is installed
-        ratis.accept(withoutMembers(part), NO_TRUNCATION);
+        ratis.accept(lacksMembersOf(part, last) ? part : withoutMembers(part), NO_TRUNCATION);
       }
+      group.logChanged();
     });
   }
 
@@ -136,6 +135,13 @@ final class FollowerSteps implements AppendSequencer.Log {
     return group.isElected() && term() == term;
   }
 
+  /* A crash can come between an installation and its members. Then no entry will bring them. */
+  private boolean lacksMembersOf(InstallSnapshotRequestProto part, TermIndex last) {
+    return !holds(last)
+        && part.getLastRaftConfigurationLogEntryProto().getIndex()
+            > group.division().getRaftConf().getLogEntryIndex();
+  }
+
   /* Ratis takes the members also from a part that it refuses, or does not need. */
   private static InstallSnapshotRequestProto withoutMembers(InstallSnapshotRequestProto part) {
     return part.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
@@ -147,23 +153,15 @@ final class FollowerSteps implements AppendSequencer.Log {
     if (index == NONE) {
       return;
     } else if (!FollowerRule.mayTruncate(index, group.commitIndex(), leadsIn(term))) {
-      StoreFailedException refusal =
-          new StoreFailedException(
-              "replica "
-                  + group.self()
-                  + " has stopped to protect its Raft log: a leader of term "
-                  + term
-                  + " would replace the entry at index "
-                  + index
-                  + (leadsIn(term)
-                      ? ", but this replica leads that term"
-                      : ", which is committed here")
-                  + ". The other replicas may lack acknowledged writes, for example after a"
-                  + " return to old disks. Keep this data directory, and compare it with theirs"
-                  + " (kv export --dir)",
-              null);
-      group.fail(refusal);
-      throw refusal;
+      throw group.diverge(
+          "replica "
+              + group.self()
+              + " has stopped to protect its Raft log: a leader of term "
+              + term
+              + " would replace the entry at index "
+              + index
+              + (leadsIn(term) ? ", but this replica leads that term" : ", which is committed here")
+              + ". The other replicas may lack acknowledged writes that this one holds");
     }
     truncatedUpTo = Math.max(truncatedUpTo, lastIndex());
   }

@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.group.raft.CommitLimit;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.RaftVoter;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -86,6 +87,7 @@ public final class RatisGroup implements RaftGroup {
   private volatile CommitLimit limit = CommitLimit.NONE;
   private volatile Consumer<Throwable> failed = Scheduler.SYSTEM::report;
   private volatile Runnable logChanged = () -> {};
+  private volatile @Nullable DivergenceNote note;
   private final AtomicInteger proposing = new AtomicInteger();
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
@@ -125,18 +127,32 @@ public final class RatisGroup implements RaftGroup {
     shortcuts = new FastPaths(this, followers);
   }
 
-  /** Has each step that may change the members end with this action. */
-  void onLogChange(Runnable action) {
-    logChanged = action;
+  /**
+   * To be called before the first message.
+   *
+   * @param logChanged ends each step that may change the members
+   * @param note is written if the log must differ from a leader's
+   */
+  void attach(Runnable logChanged, DivergenceNote note) {
+    this.logChanged = logChanged;
+    this.note = note;
   }
 
   void logChanged() {
     logChanged.run();
   }
 
-  /** Stops the replica. */
-  void fail(Throwable cause) {
-    failed.accept(cause);
+  /** Stops the replica, also for later starts, and returns the reason. */
+  RuntimeException diverge(String finding) {
+    DivergenceNote marker = Objects.requireNonNull(note);
+    RuntimeException failure = marker.failure(finding);
+    try {
+      marker.write(finding);
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+    failed.accept(failure);
+    return failure;
   }
 
   /** Whether this is the newest term that survives a loss of power. */

@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.node.resources.Environment;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
 import io.kvorum.raft.internal.node.resources.HostedGroup;
@@ -109,7 +110,9 @@ final class RatisServer implements Environment.Raft {
     }
     RatisGroup added = new RatisGroup(server(), id, members.getPeer(server().getId()), followers);
     groups.put(id.getUuid(), added);
-    added.onLogChange(() -> inbox.gates().updateTimer(id.getUuid()));
+    added.attach(
+        () -> inbox.gates().updateTimer(id.getUuid()),
+        new DivergenceNote(context.directory().root()));
     appends.connect(id, added.steps());
     if (isFirst) {
       server().start();

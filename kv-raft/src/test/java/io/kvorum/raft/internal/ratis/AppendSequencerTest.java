@@ -376,8 +376,10 @@ final class AppendSequencerTest {
     return part.build();
   }
 
-  @Test
-  void aLatePartOfAPurgedCheckpointLeavesTheMembersAlone() throws Exception {
+  /** Newer members are those that a crash has kept from an installation. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPartOfAPurgedCheckpointBringsOnlyNewerMembers(boolean areNewer) throws Exception {
     start(appends(LONG_MILLIS, NO_PARTS));
     send(TERM - 1, null, entries(TERM - 1, 0, 3)).get();
     send(TERM, at(TERM - 1, 2), List.of(threeMembers(TERM, 3))).get();
@@ -386,15 +388,15 @@ final class AppendSequencerTest {
     Awaitility.await().until(() -> server.getDivision(GROUP).getInfo().getLastAppliedIndex() == 3);
     log.purge(1_024).get(); // Ratis skips a shorter purge
     assertThat(log.getStartIndex()).isEqualTo(3);
-    LogEntryProto.Builder older = threeMembers(TERM - 1, 0).toBuilder();
-    older.getConfigurationEntryBuilder().removePeers(2);
+    LogEntryProto.Builder two = threeMembers(TERM, areNewer ? 4 : 0).toBuilder();
+    two.getConfigurationEntryBuilder().removePeers(2);
 
     send(part(TERM, at(TERM - 1, 2)).toBuilder()
-            .setLastRaftConfigurationLogEntryProto(older)
+            .setLastRaftConfigurationLogEntryProto(two)
             .build())
         .get();
 
-    assertMembers(3);
+    assertMembers(areNewer ? 2 : 3);
   }
 
   /** A new role would forget them. */

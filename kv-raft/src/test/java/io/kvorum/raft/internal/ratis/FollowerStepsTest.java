@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.group.raft.RaftVoter.VoteRequest;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -189,7 +190,7 @@ final class FollowerStepsTest {
   void theTimerHearsOfNewMembersWithinTheStep() throws Exception {
     start();
     List<Boolean> isInStep = new CopyOnWriteArrayList<>();
-    group.onLogChange(() -> isInStep.add(Thread.holdsLock(ratis.division())));
+    group.attach(() -> isInStep.add(Thread.holdsLock(ratis.division())), new DivergenceNote(dir));
     LogEntryProto.Builder without = LogEntryProto.newBuilder().setTerm(TERM).setIndex(3);
     without.getConfigurationEntryBuilder().addPeers(PlainRatis.peer("n2").getRaftPeerProto());
 
@@ -284,11 +285,12 @@ final class FollowerStepsTest {
     failures.clear();
 
     assertThatThrownBy(() -> message.accept(reached::add))
-        .isInstanceOf(StoreFailedException.class)
+        .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining(why)
         .isIn(failures);
 
     assertThat(reached).isEmpty();
+    assertThatThrownBy(new DivergenceNote(dir)::checkAbsent, "a restart").hasMessageContaining(why);
     assertThat(group.voter().lastEntry()).isEqualTo(last);
   }
 
@@ -311,6 +313,7 @@ final class FollowerStepsTest {
         };
     ratis = PlainRatis.start(settings, parameters, machine, "n1", "n2", "n3");
     group = new RatisGroup(ratis.server(), PlainRatis.GROUP, null, new Followers());
+    group.attach(() -> {}, new DivergenceNote(dir));
     group.started(failures::add);
     info = ratis.division().getInfo();
     group.voter().enterTerm(TERM);
