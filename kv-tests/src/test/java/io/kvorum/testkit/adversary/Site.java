@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.adversary;
 
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
- * A place in the code at which a thread may pause; see {@link PausePoints}. Each kind of request has
- * sites of its own, so a place that each heartbeat passes is still rare in a vote. Thread-safe.
+ * A place in the code at which a thread may pause; see {@link PausePoints}. Each kind of request
+ * has sites of its own, so a place that each heartbeat passes is still rare in a vote. Thread-safe.
  */
 public final class Site {
 
-  private static final List<List<Site>> ALL = new CopyOnWriteArrayList<>(); // by place and kind
+  private static final List<Map<Kind, Site>> ALL = new CopyOnWriteArrayList<>(); // by place
   private static final ThreadLocal<Kind> HANDLED = ThreadLocal.withInitial(() -> Kind.CALL);
 
   private static volatile Consumer<Site> visitor = _ -> {};
@@ -26,7 +28,9 @@ public final class Site {
 
   /** Adds a place, and returns its number. */
   static synchronized int register(String place) {
-    ALL.add(Stream.of(Kind.values()).map(kind -> new Site(place, kind)).toList());
+    Map<Kind, Site> sites = new EnumMap<>(Kind.class);
+    List.of(Kind.values()).forEach(kind -> sites.put(kind, new Site(place, kind)));
+    ALL.add(sites);
     return ALL.size() - 1;
   }
 
@@ -42,14 +46,17 @@ public final class Site {
 
   /** Called by the rewritten classes. */
   public static void pass(int place) {
-    Site site = ALL.get(place).get(HANDLED.get().ordinal());
+    Site site = Objects.requireNonNull(ALL.get(place).get(HANDLED.get()));
     site.passes++;
     visitor.accept(site);
   }
 
   /** How many sites threads have passed in this JVM. */
   static long reached() {
-    return ALL.stream().flatMap(List::stream).filter(site -> site.passes > 0).count();
+    return ALL.stream()
+        .flatMap(sites -> sites.values().stream())
+        .filter(site -> site.passes > 0)
+        .count();
   }
 
   String name() {

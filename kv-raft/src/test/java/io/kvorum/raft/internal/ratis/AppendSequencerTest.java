@@ -391,9 +391,7 @@ final class AppendSequencerTest {
     LogEntryProto.Builder two = threeMembers(TERM, areNewer ? 4 : 0).toBuilder();
     two.getConfigurationEntryBuilder().removePeers(2);
 
-    send(part(TERM, at(TERM - 1, 2)).toBuilder()
-            .setLastRaftConfigurationLogEntryProto(two)
-            .build())
+    send(part(TERM, at(TERM - 1, 2)).toBuilder().setLastRaftConfigurationLogEntryProto(two).build())
         .get();
 
     assertMembers(areNewer ? 2 : 3);

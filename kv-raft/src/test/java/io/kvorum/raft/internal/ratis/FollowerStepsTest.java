@@ -8,8 +8,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.group.raft.RaftVoter.VoteRequest;
+import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
