@@ -54,6 +54,7 @@ final class Formation {
 
   // The facts in the status of a node with an empty directory.
   private static final String ID = "forming-id";
+  private static final String ADDRESS = "forming-address";
   private static final String START = "forming-start";
   private static final String CLUSTER = "forming-cluster";
   private static final String VIEW = "forming-view";
@@ -90,7 +91,8 @@ final class Formation {
    * The address of each member by name; none if this node founds the cluster.
    *
    * @throws UnavailableException if the start timeout passes first
-   * @throws InvalidArgumentException if a seed is of another cluster, or has this node's id
+   * @throws InvalidArgumentException if a seed is of another cluster, or has this node's id or
+   *     address
    */
   Map<String, String> members() {
     Deadline deadline = settings.node().scheduler().deadline(settings.node().startup().timeout());
@@ -112,7 +114,7 @@ final class Formation {
         Map<String, String> members;
         try {
           members = round(links, listened.hasPassed());
-        } catch (MemberDiscovery.SameId e) {
+        } catch (MemberDiscovery.Clash e) {
           // A stale DNS record may lead to this node's predecessor, which is about to stop.
           if (!MemberNames.isDnsName(settings.self()) || fresh.hasPassed()) {
             throw new InvalidArgumentException(String.valueOf(e.getMessage()));
@@ -160,7 +162,7 @@ final class Formation {
 
   /* Runs one round; null if another round is needed. */
   private @Nullable Map<String, String> round(PeerLinks links, boolean hasListened)
-      throws MemberDiscovery.SameId {
+      throws MemberDiscovery.Clash {
     Seeds seeds = Seeds.of(settings, names);
     Set<String> addresses = new LinkedHashSet<>(seeds.addresses());
     addresses.addAll(callers);
@@ -296,17 +298,24 @@ final class Formation {
   /* One instance may have several addresses. */
   private void add(
       Map<String, Map<String, String>> empty, String address, Map<String, String> facts)
-      throws MemberDiscovery.SameId {
+      throws MemberDiscovery.Clash {
     String id = facts.getOrDefault(ID, "");
     String itsStart = facts.getOrDefault(START, "");
     if (!settings.cluster().equals(facts.get(CLUSTER))) {
       throw MemberDiscovery.ofAnotherCluster(settings, address);
     } else if (id.equals(settings.self().id()) && !itsStart.equals(start)) {
-      throw new MemberDiscovery.SameId(address, id);
+      throw MemberDiscovery.Clash.ofId(address, id);
+    }
+    String advertised = facts.get(ADDRESS); // release 0.11 reports none
+    Map<String, String> addresses = new TreeMap<>();
+    empty.forEach((other, its) -> addresses.put(its.getOrDefault(ADDRESS, ""), other));
+    addresses.put(settings.self().address(), settings.self().id());
+    if (advertised != null && !addresses.getOrDefault(advertised, id).equals(id)) {
+      throw MemberDiscovery.Clash.ofAddress(advertised, addresses.getOrDefault(advertised, id), id);
     }
     Map<String, String> before = empty.put(id, facts);
     if (before != null && !itsStart.equals(before.get(START))) {
-      throw new MemberDiscovery.SameId(address, id);
+      throw MemberDiscovery.Clash.ofId(address, id);
     }
   }
 
@@ -345,6 +354,8 @@ final class Formation {
             why,
             ID,
             settings.self().id(),
+            ADDRESS,
+            settings.self().address(),
             START,
             start,
             CLUSTER,

@@ -49,7 +49,7 @@ public final class MemberDiscovery {
         if (members != null) {
           try {
             check(settings, address, members);
-          } catch (SameId e) {
+          } catch (Clash e) {
             throw new InvalidArgumentException(String.valueOf(e.getMessage()));
           }
           if (members.addresses().containsKey(members.self())) {
@@ -136,29 +136,37 @@ public final class MemberDiscovery {
     return members.group().equals(settings.id());
   }
 
-  /** Refuses a group of another name, and a group in which this replica's id is in use. */
+  /** Refuses a group of another name, and one in which this replica's id or address is in use. */
   static void check(GroupSettings settings, String address, PeerAnswer.Members members)
-      throws SameId {
+      throws Clash {
     if (!isOfGroup(settings, members)) {
       throw ofAnotherCluster(settings, address);
     }
     if (members.self().equals(settings.self().id())) {
-      throw new SameId(address, members.self());
+      throw Clash.ofId(address, members.self());
     }
     GroupMember listed = members.members().get(settings.self().id());
-    if (listed != null && isHeld(settings, listed)) {
-      throw new SameId(listed.address(), listed.id());
+    if (listed != null
+        && !listed.address().equals(settings.self().address())
+        && answers(settings, listed)) {
+      throw Clash.ofId(listed.address(), listed.id());
+    }
+    for (GroupMember other : members.members().values()) {
+      if (other.address().equals(settings.self().address())
+          && !other.id().equals(settings.self().id())
+          && answers(settings, other)) {
+        throw Clash.ofAddress(other.address(), other.id(), settings.self().id());
+      }
     }
   }
 
-  /* Whether a member still runs at an address that is not this replica's. */
-  private static boolean isHeld(GroupSettings settings, GroupMember listed) {
+  /* Whether a member still runs at its address. */
+  private static boolean answers(GroupSettings settings, GroupMember listed) {
     long millis = listed.reachable() ? SLOW_ANSWER_MILLIS : SILENCE_MILLIS;
-    return !listed.address().equals(settings.self().address())
-        && askMembers(settings, listed.address(), millis)
-            .answer()
-            .filter(reply -> isOfGroup(settings, reply) && reply.self().equals(listed.id()))
-            .isPresent();
+    return askMembers(settings, listed.address(), millis)
+        .answer()
+        .filter(reply -> isOfGroup(settings, reply) && reply.self().equals(listed.id()))
+        .isPresent();
   }
 
   static InvalidArgumentException ofAnotherCluster(GroupSettings settings, String address) {
@@ -170,17 +178,32 @@ public final class MemberDiscovery {
             + ": give all nodes the same cluster name, or correct that address");
   }
 
-  /** Two running nodes have one id. */
-  static final class SameId extends Exception {
+  /** Two running nodes have one id, or one address. */
+  static final class Clash extends Exception {
     private static final long serialVersionUID = 1L;
 
-    SameId(String address, String id) {
-      super(
+    private Clash(String message) {
+      super(message);
+    }
+
+    static Clash ofId(String address, String id) {
+      return new Clash(
           "the replica at "
               + address
               + " also has the id "
               + id
               + ": give each replica an id of its own");
+    }
+
+    static Clash ofAddress(String address, String id, String otherId) {
+      return new Clash(
+          "the replicas "
+              + id
+              + " and "
+              + otherId
+              + " both have the address "
+              + address
+              + ": give each replica the address at which the others reach it");
     }
   }
 }

@@ -167,6 +167,29 @@ class FormationTest {
   }
 
   @Test
+  void twoNodesWithOneAddressAreRefused() throws IOException {
+    String shared = address();
+    String absent = address();
+    var _ = threads.submit(() -> form(instance("a", shared, absent)));
+    assertThatThrownBy(() -> form(instance("b", shared, shared).bind(address())))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContaining("both have the address " + shared);
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeDoesNotJoinAtTheAddressOfARunningMember() throws IOException {
+    String shared = address();
+    try (KvNode member = instance("a", shared, shared).replicas(1).start()) {
+      var _ = member.awaitLeader(PATIENCE);
+      assertThatThrownBy(() -> form(instance("b", shared, shared).bind(address())))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("both have the address " + shared);
+      assertThat(form(instance("b", address(), shared))).containsOnlyKeys("a");
+    }
+  }
+
+  @Test
   void aNodeWithAHostNameWaitsForItsPredecessorToStop() throws IOException {
     String old = address();
     String absent = address();
