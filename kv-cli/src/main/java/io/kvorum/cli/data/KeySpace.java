@@ -49,7 +49,8 @@ public interface KeySpace extends AutoCloseable {
     /**
      * Takes the next entry.
      *
-     * @param expireAt the expiry as a cursor reports it; -2 for a value that ends with a lease
+     * @param expireAt the expiry as a cursor reports it; -2 for a value that ends with a lease, -3
+     *     if that is unknown
      */
     boolean visit(KeyValue entry, long expireAt);
 

@@ -51,6 +51,7 @@ final class Undo implements AutoCloseable {
     try (Progress progress = new Progress("comparing", "keys", -1)) {
       Comparison.Visitor kept =
           finding -> {
+            checkOutlivesLeases(finding);
             preview.add(finding, null);
             progress.reached(preview.keys());
             if (keepsChanges && finding.verdict().writes()) {
@@ -71,6 +72,17 @@ final class Undo implements AutoCloseable {
         rest = KeyRange.of(table.keys().end(), rest.end());
       }
       comparison.walk(rest, kept);
+    }
+  }
+
+  /* No lease announces the keys of a table or queue. */
+  private static void checkOutlivesLeases(Comparison.Finding finding) {
+    Version wanted = finding.wanted();
+    if (finding.verdict().writes() && wanted != null && wanted.mayEndWithLease()) {
+      throw new InvalidInputException(
+          "cannot undo: this node has got its data by a copy or a restore since the requested time,"
+              + " and cannot tell which keys have ended with a lease; specify the cluster's"
+              + " backups with --backups FOLDER, or ask a node that has run since then");
     }
   }
 

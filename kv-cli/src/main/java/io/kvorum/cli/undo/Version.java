@@ -15,11 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The value of a key in one state.
  *
- * @param expireAt as {@link AnnouncedKeys#expireAt}
+ * @param marker as {@link AnnouncedKeys#expireAt}
  * @param content opens the bytes of a large value; gives null if the key has none any more
  */
-record Version(
-    KeyValue entry, long expireAt, long commitTs, Supplier<@Nullable LargeValue> content) {
+record Version(KeyValue entry, long marker, long commitTs, Supplier<@Nullable LargeValue> content) {
 
   private static final int CHUNK_BYTES = 1 << 16;
 
@@ -27,8 +26,17 @@ record Version(
     return entry.key();
   }
 
+  /** A timestamp, or 0 for none. */
+  long expireAt() {
+    return Math.max(0, marker);
+  }
+
   boolean endsWithLease() {
-    return expireAt == AnnouncedKeys.WITH_LEASE;
+    return marker == AnnouncedKeys.WITH_LEASE;
+  }
+
+  boolean mayEndWithLease() {
+    return marker == AnnouncedKeys.MAYBE_WITH_LEASE;
   }
 
   /** The bytes of the value, large or not. */

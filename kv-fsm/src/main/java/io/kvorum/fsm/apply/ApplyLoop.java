@@ -181,6 +181,11 @@ public final class ApplyLoop {
     checksums.restartFromCopy(store.appliedPosition().index(), AppliedChecksum.of(store));
   }
 
+  /** Reports that the store has come from a timestamp to its present one by a checkpoint. */
+  public void reportInstalled(long fromTs) {
+    observer.spanned(List.of(new Span(Span.Kind.UNSEEN, fromTs, store.lastCommitTs())));
+  }
+
   /** The first failure; null while there is none. */
   public @Nullable Throwable failure() {
     return failure.get();

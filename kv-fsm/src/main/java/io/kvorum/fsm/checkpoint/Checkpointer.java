@@ -607,7 +607,9 @@ public final class Checkpointer {
     if (newest == null || newest.position().index() <= store.appliedPosition().index()) {
       return;
     }
+    long before = store.lastCommitTs();
     store.installCheckpoint(newest.storeDir());
+    loop.reportInstalled(before);
     if (!store.appliedPosition().equals(newest.position())) {
       throw new StoreCorruptException(
           "the checkpoint "

@@ -10,6 +10,8 @@ public record Span(Kind kind, long from, long to) {
     SKIPPED,
 
     /** A lease has announced the versions of the first timestamp, and kept one until the second. */
-    LEASED
+    LEASED,
+    /** This replica has not seen the entries between the two, and so knows none of their spans. */
+    UNSEEN
   }
 }

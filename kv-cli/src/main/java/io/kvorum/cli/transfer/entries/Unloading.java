@@ -5,6 +5,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.data.KeySpace;
+import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.EntryOutput;
@@ -43,6 +44,11 @@ final class Unloading implements KeySpace.Visitor {
       ofLibrary++;
     } else if (expireAt == AnnouncedKeys.WITH_LEASE) {
       announced++;
+    } else if (expireAt == AnnouncedKeys.MAYBE_WITH_LEASE) {
+      throw new InvalidInputException(
+          "cannot export: this node has got its data by a copy or a restore since the requested"
+              + " time, and cannot tell which keys have ended with a lease; ask a node that has"
+              + " run since then, or restore a backup of that time");
     } else if (entry.isLarge()) {
       leaveOut(entry);
     } else {

@@ -45,6 +45,7 @@ public final class Timeline {
   // The end of each span by its start.
   private final NavigableMap<Long, Long> skipped = new ConcurrentSkipListMap<>();
   private final NavigableMap<Long, Long> leased = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Long, Long> unseen = new ConcurrentSkipListMap<>();
 
   /** The records to append before the file is written anew. Its end may be cut, so 0 at first. */
   private int room;
@@ -68,7 +69,11 @@ public final class Timeline {
   }
 
   private NavigableMap<Long, Long> endsOf(Span.Kind kind) {
-    return kind == Span.Kind.SKIPPED ? skipped : leased;
+    return switch (kind) {
+      case SKIPPED -> skipped;
+      case LEASED -> leased;
+      case UNSEEN -> unseen;
+    };
   }
 
   /** Whether the group had stopped at this timestamp, so that it has never handed it out. */
@@ -80,6 +85,11 @@ public final class Timeline {
   /** Whether the versions of this commit had a lease, and one of them has lost it. */
   public boolean wasLeased(long commitTs) {
     return leased.containsKey(commitTs);
+  }
+
+  /** Whether {@link #wasLeased} knows all leases that have ended after a timestamp. */
+  public boolean hasSeenAllAfter(long ts) {
+    return unseen.values().stream().allMatch(end -> end <= ts);
   }
 
   /** Durable on return. To be called before the store gets the entries of these spans. */

@@ -19,6 +19,7 @@ import io.kvorum.api.internal.RecordPage;
 import io.kvorum.api.internal.StoredEntry;
 import io.kvorum.api.internal.range.KeyQuery;
 import io.kvorum.fsm.interpret.AnnouncedKeys;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
@@ -373,7 +374,8 @@ public final class ReadCalls implements AutoCloseable {
     boolean isKept = false;
     try {
       boolean marks = read.getMarkLeased() && !read.getReverse();
-      pages.leased = marks ? new AnnouncedKeys(seen, range, timeline::wasLeased) : null;
+      pages.leased =
+          marks ? new AnnouncedKeys(seen, range, timeline::wasLeased, knowsLeases(seen, ts)) : null;
       ResultProto.Builder page =
           pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
       if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {
@@ -392,6 +394,13 @@ public final class ReadCalls implements AutoCloseable {
         pages.close();
       }
     }
+  }
+
+  /* A restore or a recovery applies entries without a timeline. */
+  private boolean knowsLeases(StoreReader seen, long ts) {
+    return timeline.hasSeenAllAfter(ts)
+        && Lineage.of(seen).histories().stream()
+            .noneMatch(history -> history.isFork() && ts < history.parentTs());
   }
 
   /** A cursor that stands on the first entry of its next page. One thread at a time. */
