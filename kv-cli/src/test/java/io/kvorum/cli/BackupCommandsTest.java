@@ -87,7 +87,7 @@ class BackupCommandsTest {
       for (String key : List.of("k1", "k2", "z")) {
         node.groups().sharded().put(key.getBytes(UTF_8), key.getBytes(UTF_8));
       }
-      assertThat(node.groups().backup(backups)).isNotNull();
+      assertThat(node.backup(backups)).isNotNull();
     }
     String copy = folder.resolve("copy").toString();
     Run restored = Run.of("restore", backups.toString(), copy);
@@ -111,22 +111,39 @@ class BackupCommandsTest {
   }
 
   @Test
-  void aBackupOfOneGroupNamesTheGroupsThatItLacks() {
-    try (LocalCluster cluster = LocalCluster.start(folder.resolve("data"), 1)) {
-      KvNode node = cluster.awaitLeader();
+  void aBackupHoldsEveryGroupAndNeedsAMajorityUnlessTold() {
+    try (LocalCluster cluster = LocalCluster.start(folder.resolve("data"), 2)) {
+      var _ = cluster.awaitLeader();
+      KvNode node = cluster.node("n1");
       String at = "--at=" + cluster.address("n1");
-      String first = folder.resolve("first").toString();
-      assertThat(Run.of("backup", at, first).err()).doesNotContain("groups");
-
-      var _ = node.groups().add("a", cluster.group()).awaitLeader(Duration.ofSeconds(30));
-      Run backup = Run.of("backup", at, first);
-      assertThat(backup.code()).isZero();
-      assertThat(backup.err()).contains("the groups [a]", "--sharded");
-      assertThat(Run.of("backup", at, "--group=a", folder.resolve("a").toString()).err())
-          .doesNotContain("groups");
       Path all = folder.resolve("all");
-      assertThat(Run.of("backup", at, "--sharded", all.toString()).code()).isZero();
-      assertThat(all.resolve("groups/a")).isNotEmptyDirectory();
+      assertThat(Run.of("backup", at, all.toString()).code()).isZero();
+
+      node.groups().add("a", "n1=" + cluster.address("n1")).kv().put(new byte[] {1}, new byte[1]);
+      var _ =
+          cluster
+              .node("n2")
+              .groups()
+              .add("far", "n2=" + cluster.address("n2"))
+              .awaitLeader(Duration.ofSeconds(30));
+      Run backup = Run.of("backup", at, all.toString());
+      assertThat(backup.code()).as(backup.err()).isZero();
+      Run check = Run.of("check", all.toString());
+      assertThat(check.code()).as(check.out()).isZero();
+      assertThat(check.out()).containsPattern("groups.a.checkpoint.*sound, 1 keys").contains("far");
+
+      cluster.stop("n2");
+      String saved = folder.resolve("saved").toString();
+      Run refused = Run.of("backup", at, saved);
+      assertThat(refused.code()).isOne();
+      assertThat(refused.err()).contains("no majority", "--without-majority");
+      Run survivor = Run.of("backup", at, "--without-majority", saved);
+      assertThat(survivor.code()).as(survivor.err()).isZero();
+      assertThat(survivor.err()).contains("may lack acknowledged writes");
+      check = Run.of("check", saved);
+      assertThat(check.code()).isOne();
+      assertThat(check.out())
+          .contains("group a is behind", "group far is behind", "a restore leaves it out");
     }
   }
 

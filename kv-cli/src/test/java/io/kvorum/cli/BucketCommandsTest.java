@@ -51,7 +51,7 @@ class BucketCommandsTest {
         for (String value : List.of("one", "two")) {
           assertThat(Run.of("put", at, "k", value).code()).isZero();
           Run backup = run(s3, "backup", at, FOLDER);
-          assertThat(backup.out()).as(backup.err()).startsWith(FOLDER + "/checkpoint-");
+          assertThat(backup.out()).as(backup.err()).startsWith(FOLDER + "/first/checkpoint-");
         }
         assertThat(Run.of("delete", at, "k").code()).isZero();
         Run undo = run(s3, "undo", at, "--prefix=k", "--backups", FOLDER, "--yes");

@@ -10,7 +10,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.GeneratedValue;
@@ -45,7 +45,7 @@ final class ClosedDirectoriesTest {
       open.add(withMode(name, "rwxr-xr-x"));
     }
     try (KvNode node = KvNode.open(open.get(0));
-        ContinuousBackup kept = Archivers.ofFirstGroup(node, open.get(1), Duration.ofDays(1))) {
+        LogArchiver kept = Archivers.ofFirstGroup(node, open.get(1), Duration.ofDays(1))) {
       await()
           .atMost(Duration.ofMinutes(1))
           .until(() -> kept.reached().index() >= 0 && node.featureLevel() >= 3);

@@ -86,7 +86,7 @@ final class GroupsCommandsTest {
       assertThat(Run.of("status", "--at", address).out())
           .contains("placement: off", "group.a: voters n1", "can_stop.n1: no: needed by (first) a");
       String backups = folder.resolve("backups").toString();
-      assertThat(Run.of("backup", backups, "--at", address, "--group", "a").code()).isEqualTo(DONE);
+      assertThat(Run.of("backup", backups, "--at", address).code()).isEqualTo(DONE);
 
       for (String command : List.of("status", "members")) {
         Run unknown = Run.of(command, "--at", address, "--group", "b");
@@ -127,8 +127,7 @@ final class GroupsCommandsTest {
 
       assertThat(Run.of("export", file, "--at", address, "--sharded").code()).isEqualTo(DONE);
       String backups = folder.resolve("backups").toString();
-      assertThat(Run.of("backup", backups, "--at", address, "--sharded").out())
-          .contains("holds all groups");
+      assertThat(Run.of("backup", backups, "--at", address).out()).contains("holds everything");
       assertThat(Run.of("groups", "restore", "b", backups, "--at", address).err())
           .contains("a majority of group b is still reachable");
       assertThat(Run.of("groups", "join", "b", "--at", address).code()).isEqualTo(DONE);

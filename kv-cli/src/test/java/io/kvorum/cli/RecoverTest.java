@@ -12,7 +12,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.GeneratedValue;
@@ -98,7 +98,7 @@ final class RecoverTest {
           .until(() -> cluster.running().stream().allMatch(node -> node.featureLevel() >= 3));
       cluster.stop("n2");
       KvNode keeper = cluster.node("n1");
-      try (ContinuousBackup kept = Archivers.ofFirstGroup(keeper, backups, Duration.ofDays(1))) {
+      try (LogArchiver kept = Archivers.ofFirstGroup(keeper, backups, Duration.ofDays(1))) {
         await().atMost(Duration.ofMinutes(1)).until(() -> kept.reached().index() >= 0);
         Commit last = keeper.kv().put(KEY, KEY);
         await().atMost(Duration.ofMinutes(1)).until(() -> !last.position().isAfter(kept.reached()));
@@ -246,7 +246,7 @@ final class RecoverTest {
     }
     try (KvNode node = builder.get().start()) {
       node.kv().put(KEY, KEY);
-      node.groups().backup(backups);
+      node.backup(backups);
     }
 
     assertThat(answering("no\n", "recover", behind.toString(), "--backups=" + backups).out())

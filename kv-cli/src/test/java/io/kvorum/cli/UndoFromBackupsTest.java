@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
@@ -21,7 +22,7 @@ import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.GeneratedValue;
 import java.io.IOException;
@@ -52,7 +53,7 @@ final class UndoFromBackupsTest {
     Path backups = folder.resolve("backups");
     Path temp = Files.createDirectory(folder.resolve("temp"));
     try (KvNode node = start(builder().retention(Duration.ofSeconds(1)), 4);
-        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
+        LogArchiver kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
       ReplicatedKv kv = node.kv();
       await().atMost(PATIENCE).until(() -> kept.reached().index() >= 0);
       kv.put(bytes("m/ttl"), bytes("t"), Duration.ofHours(1));
@@ -89,6 +90,51 @@ final class UndoFromBackupsTest {
       assertThat(kv.expiryOf(bytes("m/ttl"))).isPresent().isEqualTo(expiry);
       assertLarge(kv, "m/large");
       assertThat(temp).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void aNodeThatHasCopiedItsDataBringsNoEndedAnnouncementBack() {
+    Path backups = folder.resolve("backups");
+    String later = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    try (KvNode old = start(builder().checkpointBytes(1 << 20), 4)) {
+      KvMap<String, String> shop = old.kv().map("m/", Codec.utf8(), Codec.utf8());
+      long moment;
+      try (Lease lease = Lease.open(old.kv(), PATIENCE)) {
+        lease.register(shop, "instance", "host-b");
+        shop.put("currency", "EUR");
+        moment = old.backup(backups).last().timestamp();
+      }
+      shop.remove("currency");
+      long mistake = old.appliedPosition().index();
+      await()
+          .atMost(PATIENCE)
+          .until(() -> {
+            old.kv().put(bytes("filler"), new byte[512 << 10]);
+            old.checkpoint(PATIENCE);
+            return old.logBacklog().firstIndex() > mistake;
+          });
+
+      try (KvNode added = builder().dataDir(folder.resolve("added")).peer("n2", later).start()) {
+        await().atMost(PATIENCE).until(() -> added.ready().isYes());
+        List<String> undo = List.of("undo", "--at=" + later, "--prefix=m/", "--yes");
+        Run refused = Run.of(words(undo, "--timestamp=" + moment));
+        assertThat(refused.code()).isNotZero();
+        assertThat(refused.err()).contains("ended with a lease", "--backups");
+        assertThat(shop.asMap()).isEmpty();
+        String file = folder.resolve("export.jsonl").toString();
+        assertThat(Run.of("export", file, "--at=" + later, "--timestamp=" + moment).err())
+            .contains("ended with a lease");
+
+        assertThat(Run.of(words(undo, "--timestamp=" + moment, "--backups=" + backups)).code())
+            .isZero();
+        assertThat(shop.asMap()).containsOnlyKeys("currency");
+
+        long sinceTheCopy = old.kv().readTimestamp();
+        shop.remove("currency");
+        assertThat(Run.of(words(undo, "--timestamp=" + sinceTheCopy)).code()).isZero();
+        assertThat(shop.asMap()).containsOnlyKeys("currency");
+      }
     }
   }
 
@@ -174,7 +220,7 @@ final class UndoFromBackupsTest {
       node.cluster().createGroup("second", PATIENCE);
       node.cluster().createGroup("apart", PATIENCE);
       node.groups().move(KeyRange.prefix(bytes("m/b")), "second", PATIENCE);
-      node.groups().backup(backups);
+      node.backup(backups);
       kv.put(bytes("m/b-late"), bytes("between two restore points"));
       var whole = kv.scan(KeyRange.all(), 100);
       try (KvorumClient client =
@@ -191,7 +237,7 @@ final class UndoFromBackupsTest {
           .contains("aPrefixOverGroupsComesBack", "certificate=127.0.0.1");
       String[] span = audit.undoOptions("delete-prefix");
       assertThat(span).as("other writes may lie between its commits").hasSize(1);
-      node.groups().backup(backups);
+      node.backup(backups);
 
       for (List<String> source : List.of(List.<String>of(), List.of("--backups=" + backups))) {
         Run run = Run.of(words(undo, words(source, span)));
@@ -229,7 +275,7 @@ final class UndoFromBackupsTest {
 
       for (List<String> source : List.of(List.<String>of(), List.of("--backups=" + backups))) {
         Run imported = Run.of("import", "--at=" + address, file.toString());
-        node.groups().backup(backups);
+        node.backup(backups);
         Run run = Run.pasted(imported.err(), "undo", words(source, "--yes"));
 
         assertThat(run.out()).as(run.err()).contains("Done: 3 keys");

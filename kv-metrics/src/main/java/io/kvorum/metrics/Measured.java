@@ -60,7 +60,7 @@ record Measured(
         group::live,
         group::ready,
         group::backupAge,
-        group::backupStatus,
+        Optional::empty,
         group::lockWaiters,
         group::lostLeases,
         group::addTimeObserver,

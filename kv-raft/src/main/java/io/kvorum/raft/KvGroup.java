@@ -10,10 +10,6 @@ import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.FeatureLevel;
-import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.cluster.services.ReplicaAdmin;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.replica.Replica;
@@ -25,8 +21,6 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
-import java.io.OutputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -97,40 +91,10 @@ public final class KvGroup {
     servingReplica().leadership().transfer(peerId, timeout);
   }
 
-  /**
-   * Writes a backup of the group into a folder of its own, as {@link KvNode#backup(Path)} does for
-   * the first group.
-   *
-   * <p>Such a backup of a group without routes is restored as the first group of a new cluster.
-   */
-  public Backup backup(Path folder) {
-    Preconditions.notNull(folder, "folder");
-    return backups().take(folder);
-  }
-
-  /**
-   * Archives every commit of the group in a folder of its own, until this replica or the result is
-   * closed. A full backup is taken at the start, unless the existing archive can be continued, and
-   * then at the given interval. This returns before the first backup is written; no earlier time
-   * can be restored. Groups with routes belong to {@link KvNode#keepClusterBackups}.
-   *
-   * @param every time between two backups, 1 minute or more; a restore replays the commits since
-   *     the last one
-   */
-  public ContinuousBackup keepBackups(Path folder, Duration every) {
-    return backups().keep(folder, every);
-  }
-
   /** As {@link KvNode#backupAge}, for this group. */
   public Optional<Duration> backupAge() {
     StackReserve.check();
     return ReplicaAdmin.of(hosted).backups().age();
-  }
-
-  /** As {@link KvNode#backupStatus}, for the {@link #keepBackups} of this group alone. */
-  public Optional<BackupStatus> backupStatus() {
-    StackReserve.check();
-    return ReplicaAdmin.of(hosted).backups().status();
   }
 
   /** As {@link KvNode#lostLeases}, for this group. */
@@ -248,12 +212,6 @@ public final class KvGroup {
         deadline, group.state().machine().checkpoint(timeout), UnavailableException::new);
   }
 
-  /** As {@link KvNode#backup(OutputStream)}, for this group. */
-  public void backup(OutputStream out) {
-    Preconditions.notNull(out, "out");
-    backups().write(out);
-  }
-
   /** As {@link KvNode#durablePosition}, for this group. */
   public LogPosition durablePosition() {
     Replica group = servingReplica();
@@ -271,11 +229,6 @@ public final class KvGroup {
 
   HostedReplica hosted() {
     return hosted;
-  }
-
-  private Backups backups() {
-    var _ = servingReplica();
-    return ReplicaAdmin.of(hosted).backups();
   }
 
   private Replica servingReplica() {

@@ -24,7 +24,6 @@ import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.GroupFolder;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,8 +53,7 @@ public final class KvGroups {
    * The name of the first group in routes. After {@code route(Routes.all(FIRST))}, the keys of
    * {@link KvNode#kv} can be {@link #move moved} to additional groups while the service runs. From
    * then on {@link KvNode#kv} and {@link KvorumClient#kv()} are the store that {@link #sharded}
-   * describes, and only {@link #backup} and {@link KvNode#keepClusterBackups} back it up. That
-   * cannot be undone.
+   * describes. That cannot be undone.
    */
   public static final String FIRST = Sharding.FIRST;
 
@@ -222,8 +220,7 @@ public final class KvGroups {
    * backup are noticed only within the retention. The backup of a single group from another store
    * is noticed only by a node that has an old replica.
    *
-   * @param source the folder of {@link #backup} or {@link KvNode#keepClusterBackups}, or a backup
-   *     of this group alone
+   * @param source a folder of backups, or one backup of this group in it
    * @return the last commit that was restored
    * @throws GroupExistsException if a majority of the group answers
    * @throws InvalidArgumentException if the group has no routes, there is no backup of it, or keys
@@ -421,26 +418,6 @@ public final class KvGroups {
   public ReplicatedKv sharded() {
     StackReserve.check();
     return sharding.kv();
-  }
-
-  /**
-   * Backs up all groups of the cluster to a folder, and records a restore point from after the
-   * start of this call. {@link KvNode.Builder#restore(Path)} restores all groups together. The
-   * backup adds the changes since the last call with this folder. Once a day a full backup is
-   * taken, which shares unchanged files. A group hosted by other nodes is copied from one of them.
-   *
-   * <p>Groups without routes are included. Groups of one member that several nodes keep under the
-   * same name are left out, like node-local stores; the log and {@code kv check} list them.
-   *
-   * <p>An interrupted call stops writing to the folder before it throws.
-   *
-   * @return the time of the restore point
-   * @throws io.kvorum.api.StoreLockedException if the folder is in use
-   * @throws KvException if it cannot be written, or a group is unavailable
-   */
-  public Instant backup(Path folder) {
-    StackReserve.check();
-    return services.backup(folder);
   }
 
   static void checkName(String name) {

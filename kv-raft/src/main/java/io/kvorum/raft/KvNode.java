@@ -24,7 +24,6 @@ import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -289,50 +288,59 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Writes a backup of the replicated key space into a folder, while reads and writes continue. It
-   * holds everything that this replica has applied, up to one commit, and gets a directory of its
-   * own in the folder. Files that are unchanged since the previous backup are shared with it, so
-   * only changes take space. Use a folder on another disk, one for each group. {@link
-   * Builder#restore} reads it.
+   * Writes a full backup of every group of the cluster into a folder, while reads and writes
+   * continue. On any node, it holds every write that was acknowledged before this call. A group
+   * without a replica here is copied from another node. Files that are unchanged since the previous
+   * backup are shared with it. {@link Builder#restore} reads the folder.
    *
-   * <p>A backup does not hold the node-local stores and the members of the group.
+   * <p>The folder may be that of {@link #keepClusterBackups}. With additional groups, the call then
+   * waits for the keeper's next restore point.
    *
-   * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another group, or the
-   *     store is {@link KvGroups#FIRST sharded}
+   * <p>A backup does not hold the node-local stores, the members, and groups of one member that
+   * several nodes keep under the same name; {@code kv check} lists those groups.
+   *
+   * @throws UnavailableException if a group has no majority; the message names the group
+   * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another cluster, or
+   *     holds commits that this one has lost
    * @throws io.kvorum.api.StoreLockedException if another backup is being written to the folder
    * @throws io.kvorum.api.CancelledException if the node is closed meanwhile
-   * @throws KvException if it cannot be written; no partial backup is left
+   * @throws KvException if it cannot be written; the folder's earlier states stay restorable
    */
   public Backup backup(Path folder) {
-    return first().backup(folder);
+    StackReserve.check();
+    return lifecycle.node().extension().backup(folder);
   }
 
   /**
-   * Writes a backup to a stream, and leaves the stream open. The backup is complete when this
-   * returns; one that is truncated or modified is refused when it is restored.
+   * Saves what this node has, although its groups may have lost their majority. <b>The backup may
+   * lack acknowledged writes</b>, parts of transactions over several groups, and the groups without
+   * a replica here. Its check and its restore say so. Prefer {@link #backup}.
    *
-   * @throws java.io.UncheckedIOException if the stream fails
+   * @param folder must hold no backups
+   * @throws KvException if it cannot be written
    */
-  public void backup(OutputStream out) {
-    first().backup(out);
+  public Backup backupWithoutMajority(Path folder) {
+    StackReserve.check();
+    return lifecycle.node().extension().backupWithoutMajority(folder);
   }
 
   /**
    * Makes the cluster archive every commit of all its groups in a folder that all nodes reach, such
    * as a bucket. Call it on every node, at each start. One node then archives the commits, so that
    * {@link Builder#restore(Path, Instant)} can restore any time since the first backup, or one
-   * restore point per minute if there are additional groups. Another node takes over when that one
-   * is lost. Every node reports the folder's {@link #backupAge}. The node stops taking part when
-   * the node or the result is closed. Pass the same folder to {@link
+   * restore point per minute if the store is sharded. Another node takes over when that one is
+   * lost. Every node reports the folder's {@link #backupAge}. The node stops taking part when the
+   * node or the result is closed. Pass the same folder to {@link
    * Builder#checkBackupsBeforeFounding}.
    *
    * <p>The call first checks whose backups the folder holds, for ten seconds at most. A folder that
-   * cannot be read becomes a {@link ClusterBackup#problem}.
+   * cannot be read becomes a {@link ClusterBackup#problem}. If the node finds only later that its
+   * store lacks the folder's last commit, it stops with a {@link #failure}.
    *
    * @param every time between two full backups, 1 minute or more
    * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another history, and
-   *     this store was not restored or recovered from it. The store may have lost its data, so do
-   *     not serve it
+   *     this store was not restored or recovered from it; or if it holds commits that this store
+   *     has lost. The store may have lost its data, so do not serve it
    */
   public ClusterBackup keepClusterBackups(Path folder, Duration every) {
     StackReserve.check();
@@ -819,8 +827,8 @@ public final class KvNode implements AutoCloseable {
      * cluster of one node. Start it and then the other nodes, on empty directories, with {@link
      * #seeds} and {@link #replicas} as usual. A running cluster is never changed.
      *
-     * @param source the folder of {@link KvNode#backup(Path)}, one backup in it, or a file that
-     *     holds what {@link KvNode#backup(OutputStream)} has written
+     * @param source a folder of backups; or one group's folder or backup in it, which becomes the
+     *     first group; or a file with a backup stream of a release up to 0.11
      * @return the last commit that was restored
      * @throws io.kvorum.api.InvalidArgumentException if the directory is not empty, or there is no
      *     such backup; nothing was changed

@@ -17,8 +17,6 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.observe.NodeListener;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -60,8 +58,7 @@ class EveryGroupTest {
 
   @ParameterizedTest
   @EnumSource
-  void theStateIsReadHashedCheckpointedAndBackedUp(Kind kind) throws IOException {
-    Path stream = folder.resolve("stream");
+  void theStateIsReadHashedAndCheckpointed(Kind kind) throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(folder)) {
       KvGroup group = alone(kind, nodes);
       assertThat(group.awaitLeader(PATIENCE)).isEqualTo("n1");
@@ -84,12 +81,6 @@ class EveryGroupTest {
       assertThat(group.durablePosition().index()).isGreaterThanOrEqualTo(index);
       assertThat(group.logBacklog().lastIndex()).isGreaterThanOrEqualTo(index);
       assertThat(group.statistics().memory().maxStore()).isGreaterThan(3L * LONGEST);
-      try (OutputStream out = Files.newOutputStream(stream)) {
-        group.backup(out);
-      }
-
-      var _ = nodes.described(2).cluster("restored").restore(stream);
-      assertThat(nodes.start(nodes.described(2).cluster("restored")).kv().get(KEY)).isEqualTo(KEY);
     }
   }
 

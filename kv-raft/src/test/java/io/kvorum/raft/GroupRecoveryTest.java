@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.Cancellation;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Mutation;
@@ -18,7 +19,8 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.internal.backup.BackupKeeper;
-import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.ClusterGroups;
+import io.kvorum.raft.internal.backup.SingleBackup;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.services.ReplicaAdmin;
 import io.kvorum.raft.internal.node.replica.Replica;
@@ -29,7 +31,6 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
@@ -107,7 +108,7 @@ class GroupRecoveryTest {
       ReplicatedKv kv = groups.sharded();
       Path backups = folder.resolve("backups");
       writeBoth(kv, "kept");
-      Instant unusedMoment = groups.backup(backups);
+      var _ = n3.backup(backups);
       assertThatThrownBy(() -> groups.restore("b", backups))
           .isInstanceOf(GroupExistsException.class);
       assertThatThrownBy(() -> groups.restore("c", backups)).hasMessageContaining("no routes");
@@ -150,7 +151,7 @@ class GroupRecoveryTest {
       Path older = folder.resolve("older");
       Path newer = folder.resolve("newer");
       kv.put(IN_B, bytes("kept"));
-      Instant unusedMoment = groups.backup(older);
+      var _ = n1.backup(older);
       for (int i = 0; i < 40; i++) {
         kv.put(IN_B, bytes("lost"));
       }
@@ -162,9 +163,10 @@ class GroupRecoveryTest {
 
         assertThat(kv.get(IN_B)).isEqualTo(bytes("kept"));
       } // notes a last moment only if b is kept again by now
-      assertThat(BackupFolder.verify(newer).problems()).isEmpty();
+      assertThat(BackupFolder.verify(newer).problems())
+          .allMatch(text -> text.startsWith("group b is behind"));
 
-      unusedMoment = groups.backup(newer);
+      var _ = n1.backup(newer);
 
       assertThat(BackupFolder.verify(newer).problems()).isEmpty();
     }
@@ -187,7 +189,8 @@ class GroupRecoveryTest {
             assertThat(ofB.toFile().renameTo(folder.resolve("lost").toFile())).isTrue();
             await().atMost(PATIENCE).until(() -> Files.exists(ofB.resolve("END")));
             groups.sharded().put(IN_B, bytes("last"));
-            long last = ReplicaAdmin.of(groups.get("b").hosted()).backups().applied().timestamp();
+            long last =
+                ReplicaAdmin.of(groups.get("b").hosted()).backups().source().applied().timestamp();
             await()
                 .atMost(PATIENCE)
                 .ignoreExceptions()
@@ -197,23 +200,24 @@ class GroupRecoveryTest {
           };
 
       var _ =
-          GroupsArchiver.once(
-              "n1",
-              afterFirstMoment(groups.services().kept(backups), loseFilesOfB),
-              backups,
-              Scheduler.SYSTEM);
+          new SingleBackup(
+                  "n1",
+                  afterFirstMoment(groups.services().kept(), loseFilesOfB),
+                  backups,
+                  Cancellation.NEVER,
+                  Scheduler.SYSTEM)
+              .take();
 
       assertThat(BackupFolder.verify(backups).problems()).isEmpty();
     }
   }
 
-  private static GroupsArchiver.Groups afterFirstMoment(
-      GroupsArchiver.Groups groups, Runnable step) {
+  private static ClusterGroups afterFirstMoment(ClusterGroups groups, Runnable step) {
     AtomicBoolean isFirst = new AtomicBoolean(true);
-    return (GroupsArchiver.Groups)
+    return (ClusterGroups)
         Proxy.newProxyInstance(
-            GroupsArchiver.Groups.class.getClassLoader(),
-            new Class<?>[] {GroupsArchiver.Groups.class},
+            ClusterGroups.class.getClassLoader(),
+            new Class<?>[] {ClusterGroups.class},
             (proxy, method, arguments) -> {
               Object result = method.invoke(groups, arguments);
               if (result instanceof RestorePoint && isFirst.getAndSet(false)) {

@@ -87,8 +87,7 @@ class GroupRestoreTest {
   private Path backUp(ThreeGroups of, String value) {
     awaitHistory(of);
     var _ = of.kv.put(KEY, bytes(value));
-    var unusedCommit = of.node.groups().get("b").backup(dir.resolve(value));
-    return dir.resolve(value);
+    return of.node.backup(dir.resolve(value)).path().resolve("groups/b");
   }
 
   private void loseAndRestore(Path backup) {

@@ -288,7 +288,7 @@ class GroupsApartTest {
     var _ = leapAnHour();
     var unusedPut = kv.put(A, B);
 
-    var unusedBackup = groups.node.groups().backup(dir.resolve("backups"));
+    var unusedBackup = groups.node.backup(dir.resolve("backups"));
 
     groups.close();
     var unusedRestore =

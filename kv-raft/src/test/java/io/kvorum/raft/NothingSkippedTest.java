@@ -111,7 +111,7 @@ class NothingSkippedTest {
       add(node, "a", "b");
       node.groups().route(ROUTES);
       kept = node.groups().sharded().put(A, A).timestamp();
-      var _ = node.groups().backup(backups);
+      var _ = node.backup(backups);
       lost = node.groups().sharded().delete(A).timestamp();
     }
     var _ = node("new").restore(backups);

@@ -26,7 +26,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -83,7 +82,7 @@ final class RetiredGroupTest {
       assertThatThrownBy(() -> groups.sharded().get(Z, ReadOptions.at(written)))
           .isInstanceOf(ReadTimestampCompactedException.class);
       assertThatThrownBy(() -> n2.groups().add("b", ofB)).hasMessageContaining("was retired");
-      Instant unusedMoment = groups.backup(folder.resolve("backups")); // it needs every group
+      var _ = n1.backup(folder.resolve("backups")); // it needs every group
 
       KvNode back = nodes.start(3, 3);
       await()

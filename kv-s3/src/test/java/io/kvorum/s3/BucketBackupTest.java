@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.s3.Nodes.DAY;
 import static io.kvorum.s3.Nodes.KEY;
 import static io.kvorum.s3.Nodes.PATIENCE;
@@ -29,7 +30,7 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -180,14 +181,14 @@ class BucketBackupTest {
       Backup second;
       try (KvNode node = open(dir.resolve("node"))) {
         first = node.kv().put(KEY, bytes("first"));
-        ContinuousBackup backup = Archivers.ofFirstGroup(node, folder, DAY);
+        LogArchiver backup = Archivers.ofFirstGroup(node, folder, DAY);
         Commit unused = kept(backup, first);
         first = BackupFolder.list(folder).get(0).last();
         unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
         middle = kept(backup, node.kv().put(KEY, bytes("middle")));
         backup.close();
         unused = node.kv().put(KEY, bytes("later"));
-        second = node.backup(folder);
+        second = backUpFirstGroup(node, folder);
         backup = Archivers.ofFirstGroup(node, folder, DAY);
         last = kept(backup, node.kv().put(KEY, bytes("last")));
         LogPosition at = second.last().position();
@@ -322,7 +323,7 @@ class BucketBackupTest {
         S3Folder next = ofNew.open(server().folder(prefix));
         KvNode node = open(dir)) {
       Commit one = node.kv().put(KEY, bytes("one"));
-      ContinuousBackup stalled = Archivers.ofFirstGroup(node, old.path(), DAY);
+      LogArchiver stalled = Archivers.ofFirstGroup(node, old.path(), DAY);
       Commit unused = kept(stalled, one);
       Commit first = BackupFolder.list(old.path()).get(0).last();
       Requests.Delay delay = ofOld.delayNextWrite(key -> key.contains(delayed));
@@ -331,7 +332,7 @@ class BucketBackupTest {
 
       unused = node.kv().put(KEY, bytes("three"));
       ofNew.isLater = true;
-      ContinuousBackup successor = Archivers.ofFirstGroup(node, next.path(), DAY);
+      LogArchiver successor = Archivers.ofFirstGroup(node, next.path(), DAY);
       Commit last = kept(successor, node.kv().put(KEY, bytes("four")));
       ofOld.isCut = true; // or its later writes would mend what this one has harmed
       delay.end().complete(null);
@@ -456,7 +457,7 @@ class BucketBackupTest {
       cluster.stop(keepers.get(0));
       backups.remove(keepers.get(0));
       var _ = cluster.awaitKv().put(KEY, bytes("without a keeper"));
-      server().put("cluster/log/LOCK", bytes("free\n")); // as the end of their terms would
+      server().put("cluster/first/log/LOCK", bytes("free\n")); // as the end of their terms would
       server().put("cluster/keeper/LOCK", bytes("free\n"));
       Commit last = cluster.awaitKv().put(KEY, bytes("two"));
       awaitKept(folder, last);
@@ -478,7 +479,11 @@ class BucketBackupTest {
   }
 
   private static void awaitKept(Path folder, Commit commit) {
-    until(() -> Files.exists(folder.resolve("END")) && notedEnd(folder) >= commit.timestamp());
+    Path first = folder.resolve("first");
+    until(() ->
+        Files.exists(folder.resolve("NEWEST"))
+            && Files.exists(first.resolve("END"))
+            && notedEnd(first) >= commit.timestamp());
   }
 
   private static long notedEnd(Path folder) throws IOException {
@@ -508,17 +513,16 @@ class BucketBackupTest {
         node.groups().route(Routes.all(KvGroups.FIRST));
         node.groups().move(KeyRange.prefix(KEY), "b", PATIENCE);
         unused = node.kv().put(KEY, bytes("moved"));
-        until(() -> Files.exists(folder.resolve("NEWEST")));
         backup.close();
         until(() -> !backup.isKeeper());
-        Instant unusedMoment = node.groups().backup(folder); // the next one would take a minute
+        var _ = node.backup(folder);
         assertThat(node.groups().get("b").backupAge()).isPresent();
       }
       assertThat(restore(folder, before.timestamp(), dir.resolve("before"))).isEqualTo(before);
       assertRestores(folder, before, before);
       assertThat(BackupFolder.prune(folder, 1, DAY)).isEmpty();
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isNotEmpty();
-      assertThat(server().keys("spread/checkpoint-")).isEmpty();
+      assertThat(BackupFolder.list(folder)).hasSize(2);
 
       var _ = restore(folder, MvccStore.LATEST, dir.resolve("after"));
       try (KvNode node = open(dir.resolve("after"))) {
@@ -556,7 +560,7 @@ class BucketBackupTest {
                 .keys(S3Server.ACCESS_KEY, S3Server.SECRET_KEY)
                 .open();
         KvNode node = open(dir)) {
-      ContinuousBackup waiting = Archivers.ofFirstGroup(node, hanging.path(), DAY);
+      LogArchiver waiting = Archivers.ofFirstGroup(node, hanging.path(), DAY);
       try (Socket unanswered = silent.accept()) {
         Duration before = node.backupAge().orElseThrow();
         var _ = node.kv().put(KEY, bytes("goes on"));
@@ -565,7 +569,7 @@ class BucketBackupTest {
         silent.close();
       }
       until(() -> waiting.problem().isPresent());
-      ContinuousBackup refused = Archivers.ofFirstGroup(node, missing.path(), DAY);
+      LogArchiver refused = Archivers.ofFirstGroup(node, missing.path(), DAY);
       until(() -> refused.problem().isPresent());
       assertThat(refused.problem().orElseThrow()).hasMessageContaining("no such bucket");
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.s3.Nodes.bytes;
 import static io.kvorum.s3.Nodes.keep;
 import static io.kvorum.s3.Nodes.kept;
@@ -21,7 +22,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.s3.MemoryServer.Call;
@@ -53,7 +54,6 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests and bytes of backups follow the new commits, not the history or the failures. */
 @Tag("slow")
@@ -87,7 +87,7 @@ class BucketCostTest {
   @Test
   void eachObjectWithCommitsIsWrittenOnce() throws IOException {
     try (KvNode node = open(dir.resolve("node"));
-        ContinuousBackup backup = keep(node, folder)) {
+        LogArchiver backup = keep(node, folder)) {
       server.calls.clear();
       Instant begin = Instant.now();
       for (int i = 0; i < 6; i++) {
@@ -109,7 +109,7 @@ class BucketCostTest {
   void commitsWaitForTheIntervalOrTheClose() throws IOException {
     try (S3Folder seldom = server.folder().commitInterval(Duration.ofMinutes(1)).open();
         KvNode node = open(dir.resolve("node"))) {
-      try (ContinuousBackup backup = keep(node, seldom.path())) {
+      try (LogArchiver backup = keep(node, seldom.path())) {
         kept(backup, put(node, "at once"));
         for (int i = 0; i < 2; i++) {
           put(node, "later");
@@ -127,9 +127,9 @@ class BucketCostTest {
     try (KvNode node = open(dir.resolve("node"))) {
       for (int i = 0; i < 8; i++) {
         put(node, "backup");
-        node.backup(folder);
+        backUpFirstGroup(node, folder);
       }
-      try (ContinuousBackup backup = keep(node, folder)) {
+      try (LogArchiver backup = keep(node, folder)) {
         for (int i = 0; i < 20; i++) {
           node.kv().put(bytes("filler"), random(MB / 2, i));
         }
@@ -152,7 +152,7 @@ class BucketCostTest {
       assertThat(server.downloaded.get()).isLessThan(MB / 10);
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("another keeper");
 
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       server.calls.clear();
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).hasSize(8);
       assertThat(server.items.keySet()).hasSizeLessThan(50);
@@ -176,7 +176,7 @@ class BucketCostTest {
 
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("last");
       try (KvNode copy = open(dir.resolve("copy"))) {
-        String refusal = catchThrowable(() -> copy.backup(folder)).getMessage();
+        String refusal = catchThrowable(() -> backUpFirstGroup(copy, folder)).getMessage();
         assertThat(refusal).contains("was still writing");
         assign(refusal);
         keep(copy, folder).close();
@@ -184,7 +184,7 @@ class BucketCostTest {
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("both");
       assertThat(restored(folder, unnoted.timestamp(), dir)).isEqualTo("unnoted");
 
-      assign(catchThrowable(() -> node.backup(folder)).getMessage());
+      assign(catchThrowable(() -> backUpFirstGroup(node, folder)).getMessage());
       put(node, "back");
       keep(node, folder).close();
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("back");
@@ -203,7 +203,7 @@ class BucketCostTest {
       try (KvNode copy = open(dir.resolve("copy"))) {
         keep(copy, folder).close();
       }
-      assign(catchThrowable(() -> node.backup(folder)).getMessage());
+      assign(catchThrowable(() -> backUpFirstGroup(node, folder)).getMessage());
       keep(node, folder).close();
       assertThat(Files.readAllLines(folder.resolve("END")).get(2))
           .endsWith(original.substring(original.lastIndexOf(' ')));
@@ -241,13 +241,13 @@ class BucketCostTest {
     server.rule = call -> call.kind().startsWith("DELETE") ? ofDeletes : Fault.NONE;
     try (KvNode node = open(dir.resolve("node"))) {
       put(node, "sound");
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       server.items.replaceAll((key, old) ->
           key.endsWith(".sst")
               ? new MemoryServer.Item(
                   new byte[old.content().length], old.etag(), old.written(), old.sha256())
               : old);
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("sound");
     }
   }
@@ -255,7 +255,7 @@ class BucketCostTest {
   @Test
   void aLostBackupIsTakenAnew() throws IOException {
     try (KvNode node = open(dir.resolve("node"));
-        ContinuousBackup backup = keep(node, folder)) {
+        LogArchiver backup = keep(node, folder)) {
       kept(backup, put(node, "one"));
       server.items.keySet().removeIf(key -> key.endsWith("/MANIFEST"));
       server.calls.clear();
@@ -278,7 +278,7 @@ class BucketCostTest {
       Backup oldest = node.backup(folder);
       put(node, "second");
       node.backup(folder);
-      keep(node, folder).close();
+      keep(node, folder.resolve("first")).close();
       addTable(node, 10);
       addTable(node, 30);
       server.age();
@@ -316,20 +316,19 @@ class BucketCostTest {
         if (!state.isEmpty()) {
           put(node, state);
         }
-        assertThatThrownBy(() -> node.backup(folder)).hasMessageContaining("413");
+        assertThatThrownBy(() -> backUpFirstGroup(node, folder)).hasMessageContaining("413");
       }
       assertThat(BackupFolder.list(folder)).isEmpty();
       server.rule = call -> Fault.NONE;
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       assertThat(sent(".sst")).isBetween(MB * 9L / 10, MB * 3L / 2);
       assertThat(server.items.keySet()).filteredOn(key -> key.endsWith("/CURRENT")).hasSize(1);
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("last");
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aBackupThatWaitsOutAnOutageEndsWithItsNode(boolean isOfAll) {
+  @Test
+  void aBackupThatWaitsOutAnOutageEndsWithItsNode() {
     CompletableFuture<Object> backup;
     try (KvNode node = open(dir.resolve("node"))) {
       put(node, "any");
@@ -337,8 +336,7 @@ class BucketCostTest {
       server.rule = call -> Fault.AWAY;
       backup =
           CompletableFuture.supplyAsync(
-              () -> isOfAll ? node.groups().backup(folder) : node.backup(folder),
-              task -> new Thread(task).start());
+              () -> node.backup(folder), task -> new Thread(task).start());
       until(() -> server.calls.size() > 3);
     }
     assertThatThrownBy(backup::join).hasCauseInstanceOf(CancelledException.class);
@@ -355,7 +353,7 @@ class BucketCostTest {
               "2".equals(call.query().get("partNumber")) && refusals.getAndDecrement() > 0
                   ? Fault.AWAY
                   : Fault.NONE;
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       assertThat(server.calls)
           .filteredOn(call -> "1".equals(call.query().get("partNumber")))
           .hasSize(1);
@@ -390,7 +388,7 @@ class BucketCostTest {
       node.groups().route(Routes.all("a"));
       for (int i = 0; i < 4; i++) {
         node.groups().sharded().put(Nodes.KEY, bytes("at " + i));
-        moments.add(node.groups().backup(folder));
+        moments.add(node.backup(folder).time());
         String text = Files.readString(folder.resolve("MOMENTS"));
         String last = text.substring(text.lastIndexOf('\n', text.length() - 2) + 1);
         BackupStorage.of(folder)
@@ -408,8 +406,8 @@ class BucketCostTest {
     try (KvNode node = KvNode.builder().dataDir(dir.resolve("node")).peer("n1", address).start()) {
       until(() -> node.ready().isYes());
       server.age();
-      node.groups().backup(folder);
-      node.groups().backup(folder);
+      node.backup(folder);
+      node.backup(folder);
     }
     assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isNotEmpty();
     assertThat(server.items).doesNotContainKeys(pages.toArray(String[]::new));

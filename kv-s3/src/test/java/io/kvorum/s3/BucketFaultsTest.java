@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.s3.Nodes.DAY;
 import static io.kvorum.s3.Nodes.bytes;
 import static io.kvorum.s3.Nodes.keep;
@@ -19,7 +20,7 @@ import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.s3.MemoryServer.Call;
 import io.kvorum.s3.MemoryServer.Fault;
 import java.io.ByteArrayInputStream;
@@ -82,13 +83,13 @@ class BucketFaultsTest {
   /* Two backups, commits before and after the second, and one that is not kept yet. */
   private void fill(KvNode node, Path folder) throws IOException {
     write(node, "first backup");
-    try (ContinuousBackup backup = keep(node, folder)) {
+    try (LogArchiver backup = keep(node, folder)) {
       kept(backup, write(node, "early"));
       write(node, "second backup");
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       write(node, "late");
     }
-    try (ContinuousBackup backup = keep(node, folder)) {
+    try (LogArchiver backup = keep(node, folder)) {
       write(node, "kept");
     }
     node.kv().putStream(bytes("large"), new ByteArrayInputStream(new byte[5 << 20]));
@@ -97,9 +98,9 @@ class BucketFaultsTest {
 
   private void run(Task task, KvNode node, Path folder) throws IOException {
     switch (task) {
-      case BACKUP -> node.backup(folder);
+      case BACKUP -> backUpFirstGroup(node, folder);
       case KEEP -> {
-        try (ContinuousBackup backup = Archivers.ofFirstGroup(node, folder, DAY.multipliedBy(9))) {
+        try (LogArchiver backup = Archivers.ofFirstGroup(node, folder, DAY.multipliedBy(9))) {
           until(() -> backup.reached().index() >= 0 || backup.problem().isPresent());
           if (backup.problem().isPresent()) {
             throw backup.problem().orElseThrow();
@@ -229,10 +230,10 @@ class BucketFaultsTest {
         S3Folder bucket = server.folder().commitInterval(Duration.ofMinutes(1)).open();
         KvNode node = open(dir.resolve("node"))) {
       Path folder = bucket.path();
-      ContinuousBackup backup = keep(node, folder);
+      LogArchiver backup = keep(node, folder);
       kept(backup, put(node, "early"));
       put(node, "in the backup");
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       put(node, "after the backup");
       server.rule =
           call -> {
@@ -261,7 +262,7 @@ class BucketFaultsTest {
       server.rule =
           call -> {
             if (call.is("GET", "/store/") && !hasPruned.getAndSet(true)) {
-              node.backup(folder);
+              backUpFirstGroup(node, folder);
               BackupFolder.prune(folder, 1, Duration.ZERO);
             }
             return Fault.NONE;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.s3.Nodes.DAY;
 import static io.kvorum.s3.Nodes.keep;
 import static io.kvorum.s3.Nodes.open;
@@ -15,7 +16,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.s3.MemoryServer.Call;
 import io.kvorum.s3.MemoryServer.Fault;
 import java.io.IOException;
@@ -49,9 +50,9 @@ class BucketProvidersTest {
     try (S3Folder bucket = builder.open();
         KvNode node = open(dir.resolve("node"))) {
       put(node, "first");
-      node.backup(bucket.path());
+      backUpFirstGroup(node, bucket.path());
       put(node, "second");
-      try (ContinuousBackup backup = keep(node, bucket.path())) {
+      try (LogArchiver backup = keep(node, bucket.path())) {
         put(node, "kept");
       }
       assertThat(BackupFolder.list(bucket.path())).hasSize(2);
@@ -140,7 +141,8 @@ class BucketProvidersTest {
       Predicate<Call> deletes = call -> call.kind().startsWith("DELETE");
       server.rule = when(deletes.or(call -> call.is("PUT", "/BACKUP")), Fault.DENIED);
       try (KvNode node = open(dir.resolve("node"))) {
-        assertThatThrownBy(() -> node.backup(bucket.path())).hasMessageContaining("/BACKUP");
+        assertThatThrownBy(() -> backUpFirstGroup(node, bucket.path()))
+            .hasMessageContaining("/BACKUP");
       }
       server.rule = when(deletes, Fault.DENIED);
       assertKeeps(server.folder());

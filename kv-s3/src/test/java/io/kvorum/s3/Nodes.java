@@ -8,7 +8,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.store.DurableFiles;
@@ -54,14 +54,14 @@ final class Nodes {
   }
 
   /** Returns once all that the node has applied is kept. */
-  static ContinuousBackup keep(KvNode node, Path folder) {
+  static LogArchiver keep(KvNode node, Path folder) {
     long applied = node.appliedPosition().index();
-    ContinuousBackup backup = Archivers.ofFirstGroup(node, folder, DAY);
+    LogArchiver backup = Archivers.ofFirstGroup(node, folder, DAY);
     until(() -> backup.reached().index() >= applied);
     return backup;
   }
 
-  static Commit kept(ContinuousBackup backup, Commit commit) {
+  static Commit kept(LogArchiver backup, Commit commit) {
     until(() -> backup.reached().index() >= commit.position().index());
     return commit;
   }
@@ -72,8 +72,9 @@ final class Nodes {
     try (RocksMvccStore store =
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(
-              store, BlobStore.open(dir.resolve("parts")), folder, upTo, dir.resolve("scratch"));
+          Restore.fillFirst(
+                  store, BlobStore.open(dir.resolve("parts")), folder, upTo, dir.resolve("scratch"))
+              .last();
       byte[] value = store.getAt(KEY, last.timestamp());
       return value == null ? "" : new String(value, UTF_8);
     } finally {

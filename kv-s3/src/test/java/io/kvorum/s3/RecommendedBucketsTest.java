@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.s3.Nodes.PATIENCE;
 import static io.kvorum.s3.Nodes.bytes;
 import static io.kvorum.s3.Nodes.keep;
@@ -16,7 +17,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.testkit.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -122,7 +123,7 @@ class RecommendedBucketsTest {
                 .start()) {
       Path folder = bucket.path();
       put(node, "first");
-      try (ContinuousBackup backup = keep(node, folder)) {
+      try (LogArchiver backup = keep(node, folder)) {
         kept(
             backup,
             node.kv().putStream(bytes("large"), new ByteArrayInputStream(random(5 << 20, 1))));
@@ -131,7 +132,7 @@ class RecommendedBucketsTest {
       }
       assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("archived later");
       put(node, "second");
-      node.backup(folder);
+      backUpFirstGroup(node, folder);
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).hasSize(1);
       requests.deleted.clear();
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isEmpty();
@@ -140,18 +141,18 @@ class RecommendedBucketsTest {
       for (String failing : List.of("/unfinished-", "/BACKUP")) {
         put(node, "not backed up");
         requests.isRefused = key -> key.contains(failing);
-        assertThatThrownBy(() -> node.backup(folder)).hasMessageContaining(failing);
+        assertThatThrownBy(() -> backUpFirstGroup(node, folder)).hasMessageContaining(failing);
         requests.isRefused = key -> false;
         assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isEmpty();
         assertThat(restored(folder, MvccStore.LATEST, dir)).isEqualTo("second");
       }
 
       put(node, "third");
-      Backup last = node.backup(folder);
+      Backup last = backUpFirstGroup(node, folder);
       assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).hasSize(1);
       assertThat(requests.deleted).noneMatch(key -> key.endsWith(".parts"));
       assertThat(BackupFolder.list(folder)).containsExactly(last);
-      try (ContinuousBackup backup = keep(node, folder)) {
+      try (LogArchiver backup = keep(node, folder)) {
         put(node, "last");
       }
       assertThat(BackupFolder.verify(folder).problems()).isEmpty();

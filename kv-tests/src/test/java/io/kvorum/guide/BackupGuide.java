@@ -32,14 +32,6 @@ final class BackupGuide {
 
   // guide ends
 
-  // guide: groups
-  /** Brings a folder up to date; the groups in it are of one moment. */
-  static Instant backupAll(KvNode node, Path folder) {
-    return node.groups().backup(folder);
-  }
-
-  // guide ends
-
   // guide: restore
   /** Starts the first node of a new cluster with the state of a moment. */
   static KvNode restore(Path folder, Instant time, Path emptyDir, String address, String seeds) {

@@ -2,18 +2,14 @@
 package io.kvorum.cli.backup;
 
 import io.kvorum.cli.data.AddressOption;
-import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
-import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.tools.Wording;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -23,32 +19,32 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv backup}: copies the applied state of a running replica. */
+/** {@code kv backup}: takes a full backup of a running cluster. */
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
-    description = "Backs up the first group of a running cluster, another one, or all groups.",
+    description = "Backs up all groups of a running cluster, with every acknowledged write.",
     footer = {
       "",
-      "Backups are incremental. kv check verifies a backup, and kv restore creates a new"
+      "Backups share unchanged files. kv check verifies a backup, and kv restore creates a new"
           + " cluster from it.",
-      "Exit code: 0 written, 1 it failed and nothing of it stays, 2 the options cannot be used."
+      "Exit code: 0 written, 1 it failed, 2 the options cannot be used."
     })
 public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private AddressOption at = new AddressOption();
 
-  @Mixin private GroupOption group = new GroupOption();
-
-  @Option(names = "--sharded", description = "back up all groups at one restore point")
-  private boolean sharded;
+  @Option(
+      names = "--without-majority",
+      description = "save what the node has, into a new folder; it may lack acknowledged writes")
+  private boolean withoutMajority;
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
 
-  @Parameters(paramLabel = "FOLDER", description = "a local folder or a bucket, one for each group")
+  @Parameters(paramLabel = "FOLDER", description = "a local folder or a bucket")
   private String typedFolder = "";
 
   @Mixin private BucketOptions bucket = new BucketOptions();
@@ -57,33 +53,16 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (sharded && group.name() != null) {
-      throw new InvalidInputException(
-          "--sharded covers all groups, so it cannot be combined with --group");
-    }
     return bucket.in(typedFolder, this::backUp);
   }
 
   private int backUp(Path folder) {
     Terminal terminal = Terminal.of(spec);
-    try (RunningMember member =
-        RunningMember.reach(at.addresses(), tls.connector(), group.name())) {
-      if (sharded) {
-        Instant moment = member.backupAll(folder);
-        terminal.print(
-            json
-                ? new JsonObject()
-                    .with("path", folder.toString())
-                    .with("time", moment.toString())
-                    .toString()
-                : folder + " holds all groups as of " + moment);
-        return 0;
-      }
-      Backup backup = member.backup(folder);
+    try (RunningMember member = RunningMember.reach(at.addresses(), tls.connector(), null)) {
+      Backup backup = member.backup(folder, !withoutMajority);
       terminal.print(line(backup, json));
-      Set<String> others = member.hostedGroups();
-      if (group.name() == null && !others.isEmpty()) {
-        terminal.say("the backup lacks the groups " + others + "; --sharded backs up all groups");
+      if (withoutMajority) {
+        terminal.say("the backup was taken without a majority, and may lack acknowledged writes");
       }
       List<byte[]> lost = backup.lostKeys();
       if (!lost.isEmpty()) {

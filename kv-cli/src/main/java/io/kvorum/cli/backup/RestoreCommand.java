@@ -27,8 +27,8 @@ import picocli.CommandLine.Spec;
     description = "Restores a backup into the data directory of a new cluster's first node.",
     footer = {
       "",
-      "Start the replica alone, and let the others join it with empty directories. Nothing that"
-          + " exists is overwritten.",
+      "Stop the old cluster. Start this node with the seeds of all nodes, and then the others on"
+          + " empty directories. Nothing that exists is overwritten.",
       "Exit code: 0 restored, 1 a backup is damaged or it failed, 2 the options cannot be used."
     })
 public final class RestoreCommand implements Callable<Integer> {

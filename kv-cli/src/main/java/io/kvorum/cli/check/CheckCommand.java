@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
       "",
       "Reads every record and compares every checksum; changes nothing.",
       "For backups it prints the spans of time that can be restored.",
-      "Exit code: 0 sound, 1 broken, 2 it cannot be checked."
+      "Exit code: 0 sound, 1 broken or a group is behind, 2 it cannot be checked."
     })
 public final class CheckCommand implements Callable<Integer> {
 

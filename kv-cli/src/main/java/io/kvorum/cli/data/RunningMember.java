@@ -29,7 +29,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -88,19 +87,9 @@ public final class RunningMember implements KeySpace {
     return cluster.replicaStatus();
   }
 
-  /** The additional groups of the member. */
-  public Set<String> hostedGroups() {
-    return cluster.hostedGroups();
-  }
-
-  /** Adds a backup of the member to a folder. */
-  public Backup backup(Path folder) {
-    return cluster.backupReplica(folder);
-  }
-
-  /** Brings a folder of all groups up to date; returns the newest time that it can restore. */
-  public Instant backupAll(Path folder) {
-    return cluster.backupAll(folder);
+  /** Adds a backup of all groups to a folder. */
+  public Backup backup(Path folder, boolean needsMajority) {
+    return needsMajority ? cluster.backup(folder) : cluster.backupWithoutMajority(folder);
   }
 
   /** The additional group that was named; null for the first group and the sharded store. */

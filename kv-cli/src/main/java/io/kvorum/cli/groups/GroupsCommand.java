@@ -65,7 +65,7 @@ public final class GroupsCommand {
       name = "spread",
       mixinStandardHelpOptions = true,
       description = "Enables sharding, so that keys can move from the first group to others.",
-      footer = {"", "This cannot be undone. From then on, back up with kv backup --sharded."})
+      footer = {"", "This cannot be undone."})
   int spread(@Mixin MemberOptions nodes) {
     return with(nodes, AdminClient::spread);
   }

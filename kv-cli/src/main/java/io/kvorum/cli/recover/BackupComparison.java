@@ -60,10 +60,9 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
                 + (group == null ? "kv restore." : "kv groups restore."));
       }
       if (isNewer && isOfAll && group == null) {
-        out.println(
-            "A restore of all groups reaches "
-                + Wording.time(BackupFiles.newestOfAllGroups(folder))
-                + ".");
+        BackupFiles.newestOfAllGroups(folder)
+            .ifPresent(
+                ts -> out.println("A restore of all groups reaches " + Wording.time(ts) + "."));
       }
     } catch (IOException e) {
       throw new KvException(

@@ -2,7 +2,7 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Commit;
-import io.kvorum.raft.internal.backup.format.BackupManifest;
+import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -11,8 +11,9 @@ import java.util.List;
 /**
  * A backup in a folder.
  *
- * @param path its directory
- * @param last the last commit in it
+ * @param path its directory; the whole folder for a backup of several groups, or without a majority
+ * @param last the last commit in it; with several groups, the timestamp is that of their restore
+ *     point, and the position one of the first group
  */
 public record Backup(Path path, Commit last) {
 
@@ -28,6 +29,6 @@ public record Backup(Path path, Commit last) {
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged or gone
    */
   public List<byte[]> lostKeys() {
-    return BackupManifest.read(path).lostKeys();
+    return Folders.lostKeys(path);
   }
 }

@@ -12,9 +12,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Lists, verifies and prunes a folder of backups, of one group or of all groups of a store. No
- * replica is needed, and a replica may write into the folder meanwhile. Any thread; each call
- * blocks.
+ * Lists, verifies and prunes a folder of backups. No replica is needed, and a replica may write
+ * into the folder meanwhile. Any thread; each call blocks.
  */
 public final class BackupFolder {
 
@@ -78,10 +77,6 @@ public final class BackupFolder {
    *
    * <p>If both clusters have a state with the same timestamp, a restore returns the archived
    * commit. To get the full backup instead, restore its path.
-   *
-   * <p>Suppose that the original cluster is not sharded, and its copy was sharded and has then
-   * written to the folder. The original can still take the folder back. But if you shard the
-   * original later, it needs a new folder.
    *
    * @param history the history id from the error with which that cluster's backup was refused
    * @throws InvalidArgumentException if this is not a backup folder

@@ -30,14 +30,16 @@ public final class BackupReport {
   }
 
   /**
-   * Returns whether no damage was found. The newest state and all {@link #spans} can then be
-   * restored.
+   * Returns whether no damage was found, and no group is behind. The newest state of every group
+   * and all {@link #spans} can then be restored.
    */
   public boolean isSound() {
     return problems().isEmpty();
   }
 
-  /** Returns the problems found, each with the name of the damaged file. */
+  /**
+   * Returns the problems found, each with the name of a damaged file, or of a group that is behind.
+   */
   public List<String> problems() {
     return results.values().stream().flatMap(result -> result.problems().stream()).toList();
   }
@@ -48,8 +50,8 @@ public final class BackupReport {
   }
 
   /**
-   * Returns the spans of time that can be restored in spite of any damage, the oldest first. In a
-   * folder of all groups a span consists of restore points that lie at most two minutes apart.
+   * Returns the spans of time that can be restored in spite of any damage, the oldest first. For a
+   * sharded store a span consists of restore points that lie at most two minutes apart.
    */
   public List<Span> spans() {
     return spans;

@@ -29,8 +29,8 @@ import java.util.Optional;
  * deletes files that it is reading. The restore of a sharded store fails instead if its restore
  * point is pruned.
  *
- * <p>Once the cluster has an additional group, the keeper backs up all groups and their commits to
- * the same folder. Earlier backups remain restorable until pruning deletes them all together.
+ * <p>The keeper backs up all groups. A group that fails is a {@link #problem}, and the other groups
+ * go on. Only a group with routes holds back the restore points of the store.
  */
 public abstract class ClusterBackup implements AutoCloseable {
 

@@ -575,7 +575,7 @@ final class BlockingCalls {
   /* A backup of all groups waits for a move, and a node makes one move at a time. */
   private void groupsBackup(Play play) throws Exception {
     synchronized (oneAtATime) {
-      Play.Action backup = () -> play.node.groups().backup(play.folder);
+      Play.Action backup = () -> play.node.backup(play.folder);
       if (play.disturbed(backup) != null) {
         backup.run(); // the folder is free
       }

@@ -2,6 +2,7 @@
 package io.kvorum.testkit.backup;
 
 import static io.kvorum.api.MvccStore.LATEST;
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.testkit.backup.Folders.LOG;
 import static io.kvorum.testkit.backup.Folders.PART;
 import static io.kvorum.testkit.backup.Folders.PATIENCE;
@@ -21,12 +22,13 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.testkit.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -81,17 +83,17 @@ class BackupFolderTest {
     Commit both;
     Commit givenUp;
     try (KvNode node = start(in("old"));
-        ContinuousBackup kept = keep(node, backups)) {
+        LogArchiver kept = keep(node, backups)) {
       both = put(node, "both");
     }
     copy(folder.resolve("old"), folder.resolve("behind"));
     try (KvNode node = start(in("old"));
-        ContinuousBackup kept = keep(node, backups)) {
+        LogArchiver kept = keep(node, backups)) {
       for (int i = 0; i < 50; i++) {
         put(node, "many");
       }
       givenUp = put(node, "given up");
-      node.backup(backups);
+      backUpFirstGroup(node, backups);
     }
     try (KvNode empty = start(in("empty"))) {
       assertRefused(empty, backups, "another group");
@@ -107,14 +109,14 @@ class BackupFolderTest {
       recovery.begin("second", address);
     }
     try (KvNode node = start(in("behind").peer("n1", address).cluster("second"));
-        ContinuousBackup kept = keep(node, backups)) {
+        LogArchiver kept = keep(node, backups)) {
       put(node, "recovered");
     }
     assertRestores("recovered");
 
     in("restored").restore(backups, both.timestamp());
     try (KvNode node = start(in("restored"))) {
-      node.backup(backups);
+      backUpFirstGroup(node, backups);
     }
     try (KvNode old = start(in("old"))) {
       assertRefused(old, backups, "restored or recovered");
@@ -134,7 +136,7 @@ class BackupFolderTest {
   @Test
   void checkRestoreAndPruneAgreeOverSeveralLogFiles() throws IOException {
     try (KvNode node = start(in("data"))) {
-      try (ContinuousBackup kept = keep(node, backups)) {
+      try (LogArchiver kept = keep(node, backups)) {
         for (int i = 0; i < 65; i++) {
           node.kv().put(FILE, new byte[1 << 20]);
         }
@@ -155,8 +157,8 @@ class BackupFolderTest {
       Files.write(logs.get(1), new byte[100], StandardOpenOption.APPEND); // as after a power loss
       assertThat(BackupFolder.verify(backups).problems()).isEmpty();
 
-      try (ContinuousBackup kept = keep(node, backups)) {
-        Backup newest = node.backup(backups);
+      try (LogArchiver kept = keep(node, backups)) {
+        Backup newest = backUpFirstGroup(node, backups);
         assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
         assertThat(BackupFolder.prune(backups, 2, Duration.ZERO)).isEmpty();
         await().atMost(PATIENCE).until(() -> Instant.now().isAfter(newest.time().plusMillis(5)));
@@ -184,15 +186,15 @@ class BackupFolderTest {
     try (KvNode node = start(in("data"))) {
       Path half;
       Path flipped;
-      try (ContinuousBackup kept = keep(node, backups)) {
+      try (LogArchiver kept = keep(node, backups)) {
         put(node, "1");
-        half = node.backup(backups).path();
+        half = backUpFirstGroup(node, backups).path();
         put(node, "2");
-        flipped = node.backup(backups).path();
+        flipped = backUpFirstGroup(node, backups).path();
       }
       Files.delete(half.resolve("BACKUP"));
       flip(flipped.resolve("store/CURRENT"), 0);
-      try (ContinuousBackup kept = keep(node, backups)) {
+      try (LogArchiver kept = keep(node, backups)) {
         put(node, "3");
       }
       assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).isEmpty();
@@ -201,7 +203,7 @@ class BackupFolderTest {
       assertThat(report.spans()).hasSize(1);
       assertThat(restored(backups, LATEST)).isEqualTo("3");
 
-      node.backup(backups);
+      backUpFirstGroup(node, backups);
       assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).contains(half, flipped);
     }
     assertRestores("3");
@@ -212,7 +214,7 @@ class BackupFolderTest {
     try (KvNode node = start(in("data"))) {
       putLarge(node);
       for (boolean isSameState : new boolean[] {true, false}) {
-        Path old = node.backup(backups).path();
+        Path old = backUpFirstGroup(node, backups).path();
         for (Path shared : find(old, PART + "|.*\\.sst")) {
           flip(shared, 10);
         }
@@ -220,7 +222,8 @@ class BackupFolderTest {
         if (!isSameState) {
           put(node, "next");
         }
-        assertThat(BackupFolder.verify(node.backup(backups).path()).problems()).isEmpty();
+        assertThat(BackupFolder.verify(backUpFirstGroup(node, backups).path()).problems())
+            .isEmpty();
         assertThat(left).doesNotExist();
       }
     }
@@ -234,8 +237,8 @@ class BackupFolderTest {
       putLarge(node);
       put(node, "rest");
       Files.delete(find(folder.resolve("data/parts"), PART).get(0));
-      assertThat(node.backup(backups).lostKeys()).containsExactly(FILE);
-      node.backup(out);
+      assertThat(backUpFirstGroup(node, backups).lostKeys()).containsExactly(FILE);
+      BackupStreams.write(node, out);
     }
     assertThat(BackupFolder.verify(backups).warnings()).anyMatch(text -> text.contains("\"file\""));
     assertRestores("rest");
@@ -245,7 +248,7 @@ class BackupFolderTest {
   @Test
   void aFolderThatIsTakenAwayIsFilledAgain() throws IOException {
     try (KvNode node = start(in("data"));
-        ContinuousBackup kept = keep(node, backups)) {
+        LogArchiver kept = keep(node, backups)) {
       Files.move(backups, folder.resolve("archive"));
       Commit last = put(node, "later");
       await().atMost(PATIENCE).until(() -> !last.position().isAfter(kept.reached()));
@@ -258,14 +261,14 @@ class BackupFolderTest {
   void aBackupThatLosesAFileIsTakenAnew() throws IOException {
     try (KvNode node = start(in("data"))) {
       putLarge(node);
-      try (ContinuousBackup kept = keep(node, backups)) {
+      try (LogArchiver kept = keep(node, backups)) {
         delete(BackupFolder.list(backups).get(0).path(), ".*\\.sst");
         put(node, "running");
         awaitRestores("running");
       }
       delete(backups, PART);
       put(node, "stopped");
-      try (ContinuousBackup kept = keep(node, backups)) {
+      try (LogArchiver kept = keep(node, backups)) {
         assertThat(restored(backups, LATEST)).isEqualTo("stopped");
       }
     }
@@ -274,7 +277,7 @@ class BackupFolderTest {
   @Test
   void soIsOneWhoseCommitsLoseAFile() throws IOException {
     try (KvNode node = start(in("data"));
-        ContinuousBackup kept = keep(node, backups)) {
+        LogArchiver kept = keep(node, backups)) {
       putLarge(node);
       Commit large = put(node, "large");
       await().atMost(PATIENCE).until(() -> !large.position().isAfter(kept.reached()));
@@ -322,7 +325,7 @@ class BackupFolderTest {
     Path pipe = folder.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
     try (KvNode node = start(in("data"));
-        ContinuousBackup kept = keep(node, backups)) {
+        LogArchiver kept = keep(node, backups)) {
       Path note = backups.resolve("END.tmp");
       await()
           .atMost(PATIENCE)

@@ -4,11 +4,9 @@ package io.kvorum.testkit.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
@@ -136,23 +134,6 @@ class BackupStatusTest {
 
   private static String oldest(KvNode node) {
     return node.cluster().diagnose().facts().getOrDefault("backup_oldest", "");
-  }
-
-  @Test
-  void aDiagnosisNamesTheBackupsOfAFurtherGroup() throws IOException {
-    try (KvNode node = KvNode.open(folder.resolve("data"))) {
-      node.awaitLeader(PATIENCE);
-      KvGroup group =
-          node.groups().add("g", "n1=" + node.members().values().iterator().next().address());
-      group.awaitLeader(PATIENCE);
-      Path mount = Files.createFile(folder.resolve("mount"));
-      try (ContinuousBackup kept = group.keepBackups(mount.resolve("backups"), EVERY)) {
-        await().atMost(PATIENCE).until(() -> kept.problem().isPresent());
-        assertThat(node.cluster().diagnose().problems())
-            .anyMatch(problem -> problem.startsWith("The backups of group g fail on n1: "));
-        assertThat(node.backupStatus()).isEmpty();
-      }
-    }
   }
 
   private static BackupStatus status(KvNode node) {

@@ -10,6 +10,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
@@ -49,7 +50,7 @@ class BackupTest {
       Commit later = old.kv().put(KEY, "later".getBytes(UTF_8));
       assertThat(backup.last().timestamp()).isLessThan(later.timestamp());
       try (OutputStream out = Files.newOutputStream(stream)) {
-        old.backup(out);
+        BackupStreams.write(old, out);
       }
     }
     assertThat(BackupFolder.list(backups)).containsExactly(backup);
@@ -141,7 +142,7 @@ class BackupTest {
       node.awaitLeader(Duration.ofSeconds(30));
       put(node, 100);
       backup = node.backup(backups);
-      node.backup(out);
+      BackupStreams.write(node, out);
     }
     KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("restored"));
     Path table = tables(backup.path()).get(0);

@@ -116,8 +116,9 @@ class ClusterBackupTest {
 
       cluster.stop("n3");
       cluster.awaitLeader();
-      assertThatThrownBy(() -> keeper.groups().backup(backups()))
-          .isInstanceOf(UnavailableException.class);
+      assertThatThrownBy(() -> keeper.backup(backups()))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContaining("group far");
     }
     in("restored").restore(backups());
     try (KvNode restored = Folders.start(in("restored"))) {
@@ -141,7 +142,7 @@ class ClusterBackupTest {
 
       unusedGroup = other.groups().add("own", members);
       own.kv().withTimeout(PATIENCE).put(KEY, KEY);
-      assertThat(keeper.groups().backup(backups())).isNotNull();
+      assertThat(keeper.backup(backups())).isNotNull();
     }
     in("restored").restore(backups());
     try (KvNode restored = Folders.start(in("restored"))) {
@@ -155,7 +156,7 @@ class ClusterBackupTest {
     KvNode.Builder settings = seed("node", 0).seeds(addresses.get(0)).replicas(1);
     try (KvNode node = settings.start()) {
       node.groups().add("scratch", "n0=" + addresses.get(0)).kv().put(KEY, KEY);
-      node.groups().backup(backups());
+      node.backup(backups());
       node.groups().remove("scratch", true);
     }
     String before = Files.readString(backups().resolve("NEWEST"));

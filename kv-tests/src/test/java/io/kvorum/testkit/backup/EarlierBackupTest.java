@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.backup;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static io.kvorum.testkit.backup.Folders.copy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,11 +12,12 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.Archivers;
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -89,7 +91,7 @@ class EarlierBackupTest {
     KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("new"));
     builder.restore(backups, old.first());
     try (KvNode node = Folders.start(builder);
-        ContinuousBackup kept = Folders.keep(node, backups)) {
+        LogArchiver kept = Folders.keep(node, backups)) {
       Folders.put(node, "new");
     }
     assertThat(BackupFolder.verify(backups).problems()).isEmpty();
@@ -124,19 +126,19 @@ class EarlierBackupTest {
       unused = node.kv().put(NUMBER, "0".getBytes(UTF_8));
       moments.add(String.valueOf(unused.timestamp()));
       Path backups = made.resolve("backups");
-      try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
+      try (LogArchiver kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
         await().until(() -> kept.reached().index() > 0);
         for (int i = 1; i < WRITES; i++) {
           Commit commit = node.kv().put(NUMBER, String.valueOf(i).getBytes(UTF_8));
           moments.add(String.valueOf(commit.timestamp()));
           if (i == WRITES / 2) {
-            Backup another = node.backup(backups);
+            Backup another = backUpFirstGroup(node, backups);
             assertThat(another.last()).isEqualTo(commit);
           }
         }
       }
       try (OutputStream out = Files.newOutputStream(made.resolve("stream"))) {
-        node.backup(out);
+        BackupStreams.write(node, out);
       }
     }
     Files.write(made.resolve("moments"), moments);

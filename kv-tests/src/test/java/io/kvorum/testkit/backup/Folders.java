@@ -12,7 +12,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -46,9 +46,9 @@ final class Folders {
     return node.kv().put(KEY, value.getBytes(UTF_8));
   }
 
-  /** Keeps backups, and waits for the first one. */
-  static ContinuousBackup keep(KvNode node, Path backups) {
-    ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM);
+  /** Keeps the folder of one group, and waits for the first backup. */
+  static LogArchiver keep(KvNode node, Path backups) {
+    LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM);
     await().atMost(PATIENCE).until(() -> kept.reached().index() >= 0);
     return kept;
   }
@@ -59,8 +59,13 @@ final class Folders {
     try (CheckpointableStore store =
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(
-              store, BlobStore.open(dir.resolve("parts")), source, upTo, dir.resolve("restoring"));
+          Restore.fillFirst(
+                  store,
+                  BlobStore.open(dir.resolve("parts")),
+                  source,
+                  upTo,
+                  dir.resolve("restoring"))
+              .last();
       byte[] value = store.getAt(KEY, last.timestamp());
       return value == null ? "" : new String(value, UTF_8);
     }
@@ -69,10 +74,10 @@ final class Folders {
   /** Neither kind of backup is written, and the folder keeps its files. */
   static void assertRefused(KvNode node, Path backups, String reason) throws IOException {
     List<Path> before = find(backups, ".*");
-    assertThatThrownBy(() -> node.backup(backups))
+    assertThatThrownBy(() -> Archivers.backUpFirstGroup(node, backups))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining(reason);
-    try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+    try (LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       await().atMost(PATIENCE).until(() -> kept.problem().isPresent());
       assertThat(kept.problem().orElseThrow()).hasMessageContaining(reason);
     }

@@ -14,10 +14,8 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.internal.backup.BackupKeeper;
@@ -32,7 +30,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -126,7 +123,7 @@ class GroupsBackupTest {
       }
       for (int i = 0; i < MOMENTS; i++) {
         node.kv().put(bytes("backups"), bytes(String.valueOf(i)));
-        moments.add(node.groups().backup(backups));
+        moments.add(node.backup(backups).time());
       }
       done.set(true);
       clients.forEach(CompletableFuture::join);
@@ -202,7 +199,7 @@ class GroupsBackupTest {
       }
       assertThat(sum(joined.groups().sharded().scan(KeyRange.all(), 100)))
           .isEqualTo(ACCOUNTS * EACH);
-      var _ = restored.groups().backup(backups.resolveSibling("next"));
+      var _ = restored.backup(backups.resolveSibling("next"));
     }
   }
 
@@ -211,7 +208,7 @@ class GroupsBackupTest {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = cluster.awaitLeader();
       open(cluster);
-      Instant moment = node.groups().backup(backups);
+      Instant moment = node.backup(backups).time();
       KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("new"));
       assertThatThrownBy(() -> builder.restore(backups, moment.minusSeconds(60)))
           .isInstanceOf(InvalidArgumentException.class)
@@ -235,10 +232,13 @@ class GroupsBackupTest {
     long length;
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
-      whole = node.groups().backup(backups);
+      whole = node.backup(backups).time();
       length = Files.size(newest(logs));
       transfer(node.groups().sharded(), new Random(seed));
-      var _ = node.groups().backup(backups);
+      try (BackupKeeper kept =
+          (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(kept::hasBegun);
+      }
     }
     try (FileChannel file = FileChannel.open(newest(logs), StandardOpenOption.WRITE)) {
       var _ = file.truncate(length);
@@ -251,26 +251,6 @@ class GroupsBackupTest {
     assertThat(report.isSound()).isFalse();
     assertThat(report.spans()).extracting(BackupReport.Span::to).containsExactly(whole);
     assertThat(builder.restore(backups, whole).timestamp()).isPositive();
-  }
-
-  @Test
-  void onceADayACallCopiesEverything() throws IOException {
-    try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
-      KvNode node = open(cluster);
-      Instant unused = node.groups().backup(backups);
-      Path group = backups.resolve("groups/b");
-      Backup first = BackupFolder.list(group).get(0);
-      Instant then = Instant.now().minus(Duration.ofDays(2));
-      Path aged = Files.setLastModifiedTime(first.path(), FileTime.from(then));
-      byte[] noise = new byte[500_000];
-      for (int i = 0; i < 60; i++) { // so much that the copy is not done at once
-        new Random(seed + i).nextBytes(noise);
-        node.groups().sharded().put(bytes("m/noise" + i), noise);
-      }
-      unused = node.groups().backup(backups);
-      assertThat(BackupFolder.list(group)).hasSize(2).contains(first);
-      assertThat(aged).isEqualTo(first.path());
-    }
   }
 
   private static Path newest(Path logs) throws IOException {
@@ -288,16 +268,16 @@ class GroupsBackupTest {
     Instant wanted;
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
-      wanted = node.groups().backup(backups);
+      wanted = node.backup(backups).time();
       node.groups().sharded().put(account(1), bytes("a mistake"));
-      var _ = node.groups().backup(backups);
+      var _ = node.backup(backups);
     }
     try (KvNode node = restored(0, wanted).start()) {
       node.awaitLeader(PATIENCE);
       for (String group : List.of("a", "b", "c")) {
         var _ = node.groups().get(group).awaitLeader(PATIENCE);
       }
-      assertThat(node.groups().backup(backups)).isAfter(wanted);
+      assertThat(node.backup(backups).time()).isAfter(wanted);
     }
     try (KvNode node = restored(1, Instant.now()).start()) {
       node.awaitLeader(PATIENCE);
@@ -313,7 +293,7 @@ class GroupsBackupTest {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
       node.groups().sharded().putStream(bytes("m/large"), new ByteArrayInputStream(large));
-      var _ = node.groups().backup(backups);
+      var _ = node.backup(backups);
     }
     try (KvNode node = restored(0, Instant.now()).start()) {
       node.awaitLeader(PATIENCE);
@@ -325,28 +305,26 @@ class GroupsBackupTest {
   }
 
   @Test
-  void aFolderIsOfOneKindAndOfOneWriter() {
+  void aSingleBackupJoinsTheKeeperAndNoOtherDirectoryIsAFolder() {
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
-      Path ofOne = folder.resolve("one");
-      node.backup(ofOne);
-      assertThatThrownBy(() -> node.groups().backup(ofOne))
-          .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("backups of one group");
       Path data = cluster.directory("n1");
       assertThatThrownBy(() -> node.keepClusterBackups(data, Duration.ofDays(1)))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("data directory");
       assertThat(data.resolve("first")).doesNotExist();
+
       try (BackupKeeper kept =
           (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1))) {
         await().atMost(PATIENCE).until(kept::hasBegun);
-        assertThatThrownBy(() -> node.groups().backup(backups))
-            .isInstanceOf(StoreLockedException.class);
+        node.kv().put(bytes("backups"), bytes("single"));
+        transfer(node.groups().sharded(), new Random(seed));
+        assertServes(restored(0, node.backup(backups).time()), "single");
+        assertThat(BackupFolder.list(backups)).hasSize(8);
       }
-      assertThatThrownBy(() -> node.backup(backups))
+      assertThatThrownBy(() -> node.backup(backups.resolve("groups/b")))
           .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("all groups");
+          .hasMessageContaining("only one group");
     }
   }
 
@@ -358,7 +336,7 @@ class GroupsBackupTest {
       BackupKeeper kept = (BackupKeeper) node.keepClusterBackups(backups, Duration.ofDays(1));
       await().atMost(Folders.PATIENCE).until(kept::hasBegun);
       node.groups().sharded().put(account(1), bytes(String.valueOf(EACH)));
-      node.groups().get("b").backup(backups.resolve("groups/b"));
+      node.backup(backups);
       node.kv().put(bytes("backups"), bytes("last"));
       assertThat(node.groups().get("b").backupAge()).isPresent();
     }
@@ -367,7 +345,8 @@ class GroupsBackupTest {
     assertThat(before.warnings()).isEmpty();
     assertThat(backups.resolve("groups/apart")).isNotEmptyDirectory();
     assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
-    assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).hasSize(1);
+    assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).isNotEmpty();
+    assertThat(BackupFolder.list(backups)).hasSize(5);
 
     BackupReport after = BackupFolder.verify(backups);
     assertThat(after.problems()).isEmpty();
@@ -376,7 +355,7 @@ class GroupsBackupTest {
 
     try (LocalCluster empty = LocalCluster.start(folder.resolve("empty"), 1)) {
       KvNode node = open(empty);
-      assertThatThrownBy(() -> node.groups().backup(backups)).hasMessageContaining("another group");
+      assertThatThrownBy(() -> node.backup(backups)).hasMessageContaining("another group");
     }
   }
 
@@ -408,11 +387,13 @@ class GroupsBackupTest {
         transfer(kv, random);
       }
       kv.put(bytes("~last"), bytes("1"));
-      Instant unusedMoment = other.groups().backup(backups); // each group from the other side
+      var _ = other.backup(backups); // each group from the other side
     }
 
     assertThat(BackupFolder.verify(backups).problems()).isEmpty();
-    assertThat(BackupFolder.list(backups.resolve("groups/b"))).as("the log has gone on").hasSize(1);
+    assertThat(BackupFolder.verify(backups.resolve("groups/b")).spans())
+        .as("the log has gone on")
+        .hasSize(1);
     try (KvNode node = restored(0, Instant.now()).start()) {
       ReplicatedKv kv = node.groups().sharded().withTimeout(PATIENCE);
       assertThat(sum(kv.scan(KeyRange.of(null, bytes("~")), 100))).isEqualTo(ACCOUNTS * EACH);

@@ -28,10 +28,11 @@ final class KeeperCloseTest {
       var unusedCommit = Folders.put(node, "old");
       var unusedBackup = node.backup(backups);
       unusedCommit = Folders.put(node, "new");
-      Folders.keep(node, backups).close();
+      Path first = backups.resolve("first");
+      Folders.keep(node, first).close();
 
       CompletableFuture<Boolean> prunesAfterClose;
-      try (BackupStorage.Lock holdsPruningUp = BackupStorage.of(backups).lock(backups)) {
+      try (BackupStorage.Lock holdsPruningUp = BackupStorage.of(backups).lock(first)) {
         ClusterBackup keeper = node.keepClusterBackups(backups, SELDOM, 1, Duration.ZERO);
         await().atMost(PATIENCE).until(KeeperCloseTest::isPruning);
         prunesAfterClose =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.backup;
 
+import static io.kvorum.raft.Archivers.backUpFirstGroup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,7 +20,7 @@ import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.store.DirectoryLock;
@@ -71,15 +72,15 @@ class PointInTimeTest {
   void everyMomentComesBackAsItWas() throws IOException {
     Path data = folder.resolve("data");
     try (KvNode node = KvNode.open(data);
-        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+        LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 60);
       awaitKept(node, kept);
-      var _ = node.backup(backups); // in the middle of it
+      var _ = backUpFirstGroup(node, backups); // in the middle of it
       write(node.kv(), 60);
     }
     try (KvNode node = KvNode.open(data); // and across a restart
-        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+        LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 60);
       awaitKept(node, kept);
@@ -103,7 +104,7 @@ class PointInTimeTest {
         random.nextBytes(noise);
         put(node.kv(), "noise" + i, noise);
       }
-      try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+      try (LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
         await()
             .pollInterval(Duration.ofMillis(5))
             .atMost(Duration.ofSeconds(60))
@@ -124,7 +125,7 @@ class PointInTimeTest {
   private void keepUntilTheNextBackupIsDue(KvNode node) throws IOException {
     node.awaitLeader(Duration.ofSeconds(30));
     write(node.kv(), 20);
-    try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+    try (LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       awaitKept(node, kept);
     }
     Backup first = BackupFolder.list(backups).get(0);
@@ -137,12 +138,12 @@ class PointInTimeTest {
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
       keepUntilTheNextBackupIsDue(node);
       try (DirectoryLock other = DirectoryLock.take(backups);
-          ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+          LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
         await().atMost(Duration.ofSeconds(60)).until(() -> kept.problem().isPresent());
         put(node.kv(), "last", bytes("v"));
       }
       check(Long.MAX_VALUE, 0);
-      try (ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+      try (LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
         await().atMost(Duration.ofSeconds(60)).until(() -> BackupFolder.list(backups).size() == 2);
         assertThat(kept.problem()).isEmpty();
       }
@@ -175,7 +176,7 @@ class PointInTimeTest {
   @Test
   void aLogWithAHoleIsRefused() throws IOException {
     try (KvNode node = KvNode.open(folder.resolve("data"));
-        ContinuousBackup kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
+        LogArchiver kept = Archivers.ofFirstGroup(node, backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
       await().atMost(Duration.ofSeconds(60)).until(() -> kept.reached().index() >= 0);
       write(node.kv(), 20);
@@ -202,7 +203,7 @@ class PointInTimeTest {
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 20);
-      var _ = node.backup(backups);
+      var _ = backUpFirstGroup(node, backups);
     }
     KvNode.Builder other = KvNode.builder().dataDir(folder.resolve("other"));
     assertThatThrownBy(() -> other.restore(backups, cut + 2))
@@ -212,7 +213,7 @@ class PointInTimeTest {
     assertThat(other.restore(backups, cut).timestamp()).isEqualTo(cut);
   }
 
-  private static void awaitKept(KvNode node, ContinuousBackup kept) {
+  private static void awaitKept(KvNode node, LogArchiver kept) {
     await()
         .atMost(Duration.ofSeconds(60))
         .until(() -> kept.reached().index() >= node.appliedPosition().index());

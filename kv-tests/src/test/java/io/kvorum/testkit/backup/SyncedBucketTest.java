@@ -27,7 +27,7 @@ class SyncedBucketTest {
       node.kv().withTimeout(Duration.ofMinutes(1)).put(new byte[] {1}, new byte[] {2});
       backup = node.backup(folder).path();
     }
-    Files.createFile(folder.resolve("unfinished-" + backup.getFileName()));
+    Files.createFile(backup.resolveSibling("unfinished-" + backup.getFileName()));
 
     var listed = BackupFolder.list(folder);
     assertThat(BackupFolder.prune(folder, 2, Duration.ZERO)).isEmpty();

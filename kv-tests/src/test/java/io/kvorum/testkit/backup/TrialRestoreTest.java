@@ -17,11 +17,12 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
@@ -59,7 +60,7 @@ final class TrialRestoreTest {
   }
 
   private void write(KvNode node, String value) {
-    try (ContinuousBackup backup = keep(node, backups())) {
+    try (LogArchiver backup = keep(node, backups())) {
       kept.put(put(node, "before " + value).timestamp(), "before " + value);
       kept.put(put(node, value).timestamp(), value);
     }
@@ -125,7 +126,7 @@ final class TrialRestoreTest {
       assertThat(BackupFolder.prune(backups(), 1, Duration.ofDays(1))).isEmpty();
       assertAllRestore("resumed");
 
-      production.backup(backups());
+      Archivers.backUpFirstGroup(production, backups());
       assertThat(BackupFolder.prune(backups(), 1, Duration.ZERO)).hasSize(3);
       kept.clear();
       write(production, "pruned");
@@ -142,7 +143,7 @@ final class TrialRestoreTest {
     assertThatThrownBy(() -> BackupFolder.assign(backups(), UUID.randomUUID()))
         .isInstanceOf(InvalidArgumentException.class);
     try (KvNode node = start(in("production"));
-        ContinuousBackup backup = keep(node, backups())) {
+        LogArchiver backup = keep(node, backups())) {
       assertThatThrownBy(() -> BackupFolder.assign(backups(), UUID.randomUUID()))
           .isInstanceOf(StoreLockedException.class);
     }
@@ -150,7 +151,7 @@ final class TrialRestoreTest {
 
   private Instant writeAll(KvNode node, String value) {
     node.groups().sharded().put(new byte[] {1}, value.getBytes(UTF_8));
-    return node.groups().backup(backups());
+    return node.backup(backups()).time();
   }
 
   @Test
@@ -172,9 +173,11 @@ final class TrialRestoreTest {
             .hasMessageContaining("kv backups assign " + backups() + " " + history("production"));
 
         BackupFolder.assign(backups(), history("production"));
-        assertThatThrownBy(() -> writeAll(trial, "refused")).hasMessageContaining("reassigned");
+        put(production, "back");
+        kept.put(production.backup(backups()).last().timestamp(), "back");
+        assertThatThrownBy(() -> writeAll(trial, "refused"))
+            .hasMessageContaining("kv backups assign");
       }
-      write(production, "back");
       assertAllRestore("back");
       for (long ts : kept.keySet()) {
         assertThat(in("at " + ts).restore(backups(), ts).timestamp()).isEqualTo(ts);
@@ -188,12 +191,11 @@ final class TrialRestoreTest {
       }
 
       assertThat(BackupFolder.prune(backups(), 1, Duration.ofDays(1))).isEmpty();
+      put(production, "pruned");
       production.backup(backups());
       BackupFolder.prune(backups(), 1, Duration.ZERO);
-      assertThat(BackupFolder.list(backups())).hasSize(1);
-      assertThat(backups().resolve("first")).doesNotExist();
+      assertThat(BackupFolder.list(backups().resolve("first"))).hasSize(1);
       kept.clear();
-      write(production, "pruned");
       assertAllRestore("pruned");
     }
   }

@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.simulation.Simulated;
@@ -163,14 +161,13 @@ final class GroupMembersTest {
 
   @Test
   @Simulated(false)
-  void everyCommitOfAGroupCanBeKept() {
+  void oneGroupOfABackupBecomesAClusterOfItsOwn() {
     Path backups = folder.resolve("backups");
-    try (ContinuousBackup kept = orders("n1").keepBackups(backups, Duration.ofDays(1))) {
-      Commit last = orders("n1").kv().put(KEY, "later".getBytes(UTF_8));
-      await().atMost(PATIENCE).until(() -> kept.reached().compareTo(last.position()) >= 0);
-    }
+    orders("n1").kv().put(KEY, "later".getBytes(UTF_8));
+    var _ = nodes.get("n1").backup(backups);
+
     KvNode.Builder alone = KvNode.builder().dataDir(folder.resolve("restored"));
-    var _ = alone.restore(backups);
+    var _ = alone.restore(backups.resolve("groups/" + ORDERS));
     try (KvNode restored = alone.start()) {
       assertThat(restored.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo("later".getBytes(UTF_8));
     }

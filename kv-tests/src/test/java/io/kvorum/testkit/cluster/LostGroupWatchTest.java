@@ -10,6 +10,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.Routes;
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
@@ -96,7 +97,7 @@ final class LostGroupWatchTest {
       follower.awaitCommit(node.kv().put(KEY, KEY).timestamp());
       Path backup = folder.resolve("backup");
       try (OutputStream out = Files.newOutputStream(backup)) {
-        cluster.node("n2").groups().get("g").backup(out);
+        BackupStreams.write(cluster.node("n2").groups().get("g"), out);
       }
       cluster.stop("n2");
       await().during(Duration.ofSeconds(25)).atMost(PATIENCE).until(() -> follower.error == null);

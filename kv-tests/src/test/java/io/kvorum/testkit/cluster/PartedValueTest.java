@@ -13,10 +13,11 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.Archivers;
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.GeneratedValue;
@@ -194,7 +195,7 @@ final class PartedValueTest {
       assertThat(node.backup(backups).last().timestamp())
           .isGreaterThanOrEqualTo(commit.timestamp());
       try (OutputStream out = Files.newOutputStream(file)) {
-        node.backup(out);
+        BackupStreams.write(node, out);
       }
     }
     expectIn(backups);
@@ -206,7 +207,7 @@ final class PartedValueTest {
   void commitsThatAreKeptHoldTheBytes() {
     Path backups = folder.resolve("backups");
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
-      try (ContinuousBackup kept =
+      try (LogArchiver kept =
           Archivers.ofFirstGroup(cluster.awaitLeader(), backups, Duration.ofDays(1))) {
         await().until(() -> !BackupFolder.list(backups).isEmpty());
         Commit commit = write(cluster);

@@ -221,7 +221,7 @@ final class PlacedClusterTest {
         1 + elsewhere.indexOf(await().atMost(PATIENCE).until(this::votersOfA, elsewhere::contains));
     int other = 3 - lost;
     var unused = node(0).groups().sharded().put(bytes("kept"), bytes("x"));
-    var unusedMoment = node(0).groups().backup(folder.resolve("backups"));
+    var unusedMoment = node(0).backup(folder.resolve("backups"));
     stop(lost);
 
     unused = node(other).groups().restore("a", folder.resolve("backups"));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node beside a running cluster of its name acknowledges nothing, and no other node is held. */
+/** A node beside a running cluster of its seeds acknowledges nothing, and no other node is held. */
 @Timeout(240)
 @Tag("slow")
 @Simulated
@@ -59,7 +59,7 @@ class RivalClusterTest {
     String members = "n1=" + addresses.get(0) + ",n2=" + addresses.get(1);
     running.get(1).groups().add("g", members);
     running.get(0).groups().add("g", members).awaitLeader(PATIENCE);
-    var _ = running.get(0).groups().backup(backups());
+    var _ = running.get(0).backup(backups());
     running.get(2).close();
 
     KvNode stray = start(restored(node(3, "stray")));
@@ -96,16 +96,23 @@ class RivalClusterTest {
 
   @Test
   @Simulated(false)
-  void aRestoreUnderANewNameWritesWhileTheOldNodesRun() {
+  void aRestoreUnderANewNameWritesOnlyWithSeedsOfItsOwn() {
     List<KvNode> old = cluster(3);
     var _ = old.get(0).backup(backups());
     old.get(2).close();
 
+    assertThatThrownBy(() ->
+            restored(
+                KvNode.builder()
+                    .dataDir(folder.resolve("named"))
+                    .peer("n3")
+                    .group("n2=" + addresses.get(1) + ",n3=" + addresses.get(2))))
+        .hasMessageContainingAll("Stop the old cluster", "seeds(")
+        .hasMessageNotContaining("alone");
     KvNode restored = start(restored(node(3, "restored").cluster("second")));
-
-    awaitObjection(restored);
-    assertWrites(restored);
+    assertHeld(() -> brief(restored.kv()).put(KEY, NEW));
     assertWrites(old.get(0));
+    assertWrites(start(restored(node(4, "trial").cluster("trial").seeds(addresses.get(3)))));
   }
 
   @Test
@@ -182,6 +189,9 @@ class RivalClusterTest {
     running.close();
     assertWrites(start(node(1, "n1")));
     assertHeld(() -> brief(stray.kv()).put(KEY, NEW));
+    stray.close();
+    KvNode again = start(node(2, "stray"));
+    assertHeld(() -> brief(again.kv()).put(KEY, NEW));
   }
 
   private KvNode.Builder node(int number, String dir) {

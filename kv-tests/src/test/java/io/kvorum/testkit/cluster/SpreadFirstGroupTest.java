@@ -34,7 +34,6 @@ import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -195,12 +194,9 @@ final class SpreadFirstGroupTest {
         }
       }
 
-      assertThatThrownBy(() -> node.backup(dir.resolve("other")))
-          .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("groups().backup");
       node.kv()
           .write(List.of(Mutation.put(STAYS, bytes("last")), Mutation.put(MOVES, bytes("last"))));
-      Instant unusedMoment = groups.backup(backups);
+      var _ = node.backup(backups);
     }
 
     KvNode.Builder restored = KvNode.builder().dataDir(dir.resolve("new")).cluster("restored");

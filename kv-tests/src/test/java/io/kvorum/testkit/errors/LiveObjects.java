@@ -38,14 +38,12 @@ import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.lock.Announcement;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
-import io.kvorum.raft.Archivers;
 import io.kvorum.raft.KvCluster;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.records.Job;
 import io.kvorum.records.Migration;
 import io.kvorum.records.Schedule;
@@ -232,7 +230,6 @@ final class LiveObjects implements AutoCloseable {
     add("local", MvccStore.class, node::localStore);
     subjects.add(new Subject("", KvNode.class, code -> code.accept(node)));
     add("", KvorumClient.class, this::connect);
-    add("", ContinuousBackup.class, () -> Archivers.ofFirstGroup(node, newPath(), PATIENCE));
     add("", ClusterBackup.class, () -> node.keepClusterBackups(newPath(), PATIENCE));
     add(
         "",

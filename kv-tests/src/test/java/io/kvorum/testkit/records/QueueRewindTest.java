@@ -183,7 +183,7 @@ class QueueRewindTest {
     nodes.get(0).groups().move(KeyRange.prefix(bytes("q")), "jobs", PATIENCE);
     open(nodes.get(2).kv());
     runTwoJobs();
-    var _ = nodes.get(0).groups().backup(backup);
+    var _ = nodes.get(0).backup(backup);
     proceed.countDown();
     await(() -> queue.statistics().depth() == 0);
 

@@ -7,6 +7,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
@@ -274,7 +275,7 @@ final class BadDays {
               node.cluster().drain(drained.id, HEALING);
               node.awaitApplied(node.kv().put(key, key).position().index(), HEALING);
               try (OutputStream out = Files.newOutputStream(backup)) {
-                node.backup(out);
+                BackupStreams.write(node, out);
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }

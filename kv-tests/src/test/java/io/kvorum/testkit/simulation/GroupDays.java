@@ -3,6 +3,7 @@ package io.kvorum.testkit.simulation;
 
 import static io.kvorum.testkit.simulation.Load.SECOND;
 
+import io.kvorum.raft.BackupStreams;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.SimulatedStart;
 import io.kvorum.store.DurableFiles;
@@ -103,7 +104,7 @@ final class GroupDays {
         members().get(0),
         node -> {
           try (OutputStream out = Files.newOutputStream(backup)) {
-            node.groups().get(GROUP).backup(out);
+            BackupStreams.write(node.groups().get(GROUP), out);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

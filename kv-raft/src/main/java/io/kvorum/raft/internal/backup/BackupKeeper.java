@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import static io.kvorum.raft.internal.backup.format.RestorePoint.FIRST;
+
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.backup.BackupStatus;
@@ -23,8 +29,10 @@ import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,12 +40,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,9 +55,9 @@ import org.slf4j.LoggerFactory;
 /*
  * Implementation notes. The election is the lock of keeper/ in the folder, not a lease in the log.
  * So a node that cannot reach the folder cannot win, a quiet group stays quiet, and a change of
- * leader cancels no full backup. The archivers take their own locks, as they do without a keeper.
+ * leader cancels no full backup. The archivers of the groups take their own locks.
  */
-/** Runs the archivers of a store while this node is its keeper. Thread-safe. */
+/** Runs the archiver of a cluster while this node is its keeper. Thread-safe. */
 public final class BackupKeeper extends ClusterBackup {
 
   /** The limits of {@link Folders#prune}. */
@@ -72,28 +82,42 @@ public final class BackupKeeper extends ClusterBackup {
 
   private static final long CHECK_MILLIS = 10_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(30);
+
   private static final long PRUNE_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private record Archiver(
-      boolean isOfAll,
-      BooleanSupplier hasBegun,
-      BooleanSupplier isBackupDue,
-      Supplier<Optional<KvException>> problem,
-      Supplier<Optional<KvException>> commitsProblem,
-      Supplier<BackupStatus> status,
-      Runnable close) {}
+  private static final Duration SHORTEST_INTERVAL = Duration.ofMinutes(1);
+
+  /** Outlasts the lock of a keeper that has died. */
+  private static final Duration FOR_THE_BRIDGE = Duration.ofMinutes(1);
+
+  /** The node of a keeper. Thread-safe. */
+  public interface Host {
+    /** The replicas that can answer, by the name of their group; also that of the first group. */
+    Map<String, Backups> replicas();
+
+    /** The groups as a new archiver sees them. */
+    ClusterGroups groups();
+
+    /** Whether the store has additional groups with routes, as far as the node knows. */
+    boolean hasRoutedGroups();
+
+    /** Stops the node for good. */
+    void fail(StoreFailedException reason);
+  }
 
   private final String node;
   private final Backups first;
-  private final Supplier<GroupsArchiver.Groups> groups;
+  private final Host host;
   private final Path folder;
   private final Duration every;
   private final @Nullable Retention retention;
   private final Scheduler scheduler;
   private final Worker worker;
 
-  private volatile @Nullable Archiver archiver;
+  /** Ends with the first comparison of the replicas and the folder, or when the start gives up. */
+  private final CompletableFuture<Boolean> firstComparison = new CompletableFuture<>();
+
+  private volatile @Nullable GroupsArchiver archiver;
   private volatile @Nullable KvException problem;
   // Why this node has resigned. It stays until all is kept again, or another node is the keeper.
   private volatile @Nullable KvException lastingProblem;
@@ -110,36 +134,40 @@ public final class BackupKeeper extends ClusterBackup {
   private long pruneNanos;
   private long seenMoment;
   private boolean isStandingBy;
-  private boolean isOfAll; // for good, once it is set
-  private long searchNanos;
+  private final Set<String> compared = new HashSet<>();
+  private @Nullable LogArchiver bridge;
+  private Deadline bridgeEnd;
 
   /**
    * Checks the arguments, and asks no bucket.
    *
-   * @param groups gives the groups as a new archiver sees them
    * @param retention null: nothing is pruned
    */
   public BackupKeeper(
       String node,
       Backups first,
-      Supplier<GroupsArchiver.Groups> groups,
+      Host host,
       Path folder,
       Duration every,
       @Nullable Retention retention,
       Scheduler scheduler) {
-    Backups.checkInterval(every);
+    Preconditions.notNull(every, "every");
+    if (every.compareTo(SHORTEST_INTERVAL) < 0) {
+      throw new InvalidArgumentException(
+          "the backup interval (every) is " + every + ", but must be at least a minute");
+    }
     if (!BackupStorage.isBucket(folder)) {
-      FolderOwner.checkNoDataDirectory(folder);
+      FolderOwner.checkKind(folder);
     }
     this.node = node;
     this.first = first;
-    this.groups = groups;
+    this.host = host;
     this.folder = folder;
     this.every = every;
     this.retention = retention;
     this.scheduler = scheduler;
     this.candidateNanos = scheduler.nanos();
-    this.searchNanos = candidateNanos;
+    this.bridgeEnd = scheduler.passed();
     this.worker = scheduler.worker("kvorum-" + node + "-backup-keeper", this::run);
   }
 
@@ -148,12 +176,22 @@ public final class BackupKeeper extends ClusterBackup {
    *
    * @param timeout how long to wait for the folder, and for a new node to learn its history. What
    *     is not known by then becomes a {@link #problem}
-   * @throws InvalidArgumentException if the folder shows that this store is not the current one
+   * @throws InvalidArgumentException if the folder shows that this store is not the current one, or
+   *     has lost commits
    */
   public void start(Duration timeout) {
-    checkOwner(scheduler.deadline(timeout).atMost(CHECK_MILLIS));
+    Deadline deadline = scheduler.deadline(timeout).atMost(CHECK_MILLIS);
+    checkOwner(deadline);
     first.expect();
     worker.start();
+    try {
+      var _ =
+          Blocking.join(
+              scheduler.completeOnTimeout(
+                  firstComparison, false, deadline.remainingMillis(), TimeUnit.MILLISECONDS));
+    } catch (CompletionException e) {
+      throw Waiting.forCaller(CompletionCause.of(e));
+    }
   }
 
   private void checkOwner(Deadline deadline) {
@@ -188,20 +226,16 @@ public final class BackupKeeper extends ClusterBackup {
 
   private Optional<RestorePlan> readPlan() {
     try {
-      return Optional.of(new RestorePlan(holdsAll() ? RestorePoint.ofFirst(folder) : folder));
+      return Optional.of(new RestorePlan(RestorePoints.current(folder, FIRST)));
     } catch (IOException | RuntimeException e) {
       return Optional.empty(); // the rounds report it
     }
   }
 
-  private boolean holdsAll() throws IOException {
-    return RestorePoint.areIn(folder) && !RestorePoints.areSetAside(folder);
-  }
-
   /** Whether this node is the keeper, and has brought the folder up to date at least once. */
   public boolean hasBegun() {
-    Archiver running = archiver;
-    return running != null && running.hasBegun().getAsBoolean();
+    GroupsArchiver running = archiver;
+    return running != null && running.hasBegun();
   }
 
   public Path folder() {
@@ -221,16 +255,16 @@ public final class BackupKeeper extends ClusterBackup {
   @Override
   public Optional<KvException> problem() {
     return Optional.ofNullable(problem)
-        .or(() -> Optional.ofNullable(archiver).flatMap(running -> running.problem().get()))
+        .or(() -> Optional.ofNullable(archiver).flatMap(GroupsArchiver::problem))
         .or(() -> Optional.ofNullable(lastingProblem))
         .or(() -> Optional.ofNullable(pruningProblem));
   }
 
   /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
   public BackupStatus status() {
-    Optional<BackupStatus> kept = Optional.ofNullable(archiver).map(own -> own.status().get());
+    Optional<GroupsArchiver> running = Optional.ofNullable(archiver);
     return new BackupStatus(
-        kept.isPresent(), problem(), kept.flatMap(BackupStatus::fullBackupAge), every);
+        running.isPresent(), problem(), running.flatMap(GroupsArchiver::fullBackupAge), every);
   }
 
   private void run() {
@@ -258,13 +292,15 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   private void round() throws IOException {
+    if (!compare()) {
+      return;
+    }
     boolean isReady = first.source().isReady();
     long now = scheduler.nanos();
     readyNanos = isReady ? now : readyNanos;
     if (lock == null && isReady && now - candidateNanos >= 0) {
       campaign();
     }
-    isOfAll = isOfAll || hasAdditionalGroups(isReady);
     BackupStorage.Lock held = lock;
     if (held == null) {
       observe(isReady);
@@ -278,34 +314,65 @@ public final class BackupKeeper extends ClusterBackup {
     }
   }
 
-  /* A folder of all groups stays one when the last additional group is removed. */
-  private boolean hasAdditionalGroups(boolean isReady) throws IOException {
-    if (groups.get().knowsAdditionalGroups() || first.source().isSharded()) {
+  /*
+   * Compares each replica with the folder, once. A node that lacks archived commits would give out
+   * their ids again, so it is stopped if its start could not wait for this. False while the first
+   * group cannot be compared.
+   */
+  private boolean compare() throws IOException {
+    try {
+      for (Map.Entry<String, Backups> replica : host.replicas().entrySet()) {
+        String name = replica.getKey();
+        BackupSource source = replica.getValue().source();
+        if (!compared.contains(name) && (name.equals(FIRST) || source.isReady())) {
+          Path own = RestorePoints.current(folder, name);
+          RestorePlan plan = new RestorePlan(own, HistoryName.of(source.lineage()));
+          if (!passes(plan, source)) {
+            return compared.contains(FIRST) && !worker.isStopping();
+          } else if (compared.contains(FIRST) || plan.histories().owner().isPresent()) {
+            compared.add(name); // a folder that is away may look empty
+          }
+        }
+      }
       return true;
-    } else if (!isReady || scheduler.nanos() - searchNanos < 0) {
-      return false;
+    } finally {
+      firstComparison.complete(true);
     }
-    searchNanos = scheduler.nanos() + SEARCH_NANOS;
-    if (!groups.get().sources().isEmpty()) {
-      return true;
-    }
-    return holdsAll()
-        && LogRun.file(RestorePoint.ofFirst(folder)).read(LogRun::decode).stream()
-            .anyMatch(run -> isOwn(run.history()));
   }
 
-  private boolean isOwn(HistoryName history) {
-    return first.source().lineage().histories().stream()
-        .anyMatch(own -> own.id().equals(history.id()));
+  private boolean passes(RestorePlan plan, BackupSource source) throws IOException {
+    Deadline deadline = scheduler.deadline(Duration.ofMillis(CHECK_MILLIS));
+    InvalidArgumentException refusal;
+    try {
+      refusal = LostCommits.find(plan, source, () -> source.catchUp(deadline)).orElse(null);
+    } catch (UnavailableException | OutcomeUnknownException e) {
+      return false; // the group has no majority yet
+    }
+    if (refusal != null) {
+      worker.stop();
+      problem = known(refusal);
+      if (!firstComparison.completeExceptionally(refusal)) {
+        host.fail(new StoreFailedException(String.valueOf(refusal.getMessage()), refusal));
+      }
+    }
+    return refusal == null;
   }
 
-  private void campaign() throws IOException {
+  /** The lock that makes its holder the folder's keeper; null if another writer has it. */
+  static BackupStorage.@Nullable Lock tryLock(Path folder) throws IOException {
     Path directory = folder.resolve("keeper");
     BackupStorage storage = BackupStorage.of(folder);
     storage.create(directory);
     try {
-      lock = storage.lock(directory);
+      return storage.lock(directory);
     } catch (StoreLockedException e) {
+      return null;
+    }
+  }
+
+  private void campaign() throws IOException {
+    lock = tryLock(folder);
+    if (lock == null) {
       lastingProblem = null; // another node is the keeper
       isStandingBy = true;
       return;
@@ -314,7 +381,6 @@ public final class BackupKeeper extends ClusterBackup {
     committingNanos = soundNanos;
     pruneNanos = soundNanos;
     listNanos = soundNanos;
-    searchNanos = soundNanos;
   }
 
   private boolean isStillHeld(BackupStorage.Lock held) throws IOException {
@@ -328,8 +394,8 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   private void keep() throws IOException {
-    Archiver running = archiver;
-    if (running == null || (isOfAll && !running.isOfAll())) {
+    GroupsArchiver running = archiver;
+    if (running == null) {
       try {
         archive();
       } catch (IOException | RuntimeException e) {
@@ -337,16 +403,17 @@ public final class BackupKeeper extends ClusterBackup {
         // owner out
         throw e;
       }
-    } else if (running.commitsProblem().get().isEmpty()) {
+    } else if (running.commitsProblem().isEmpty()) {
       committingNanos = scheduler.nanos();
-      boolean hasBegun = running.hasBegun().getAsBoolean();
-      if (running.problem().get().isEmpty()) {
+      boolean hasBegun = running.hasBegun();
+      if (running.problem().isEmpty()) {
         soundNanos = committingNanos;
-        if (hasBegun && !running.isBackupDue().getAsBoolean()) {
+        if (hasBegun && !running.isBackupDue()) {
           lastingProblem = null;
         }
       }
       if (hasBegun) {
+        endBridgeIfDone();
         readOldestIfDue();
         pruneIfDue();
       }
@@ -356,46 +423,29 @@ public final class BackupKeeper extends ClusterBackup {
     problem = null;
   }
 
-  /* A store that gets additional groups goes on in its folder, beside the backups of its first group. */
   private void archive() throws IOException {
-    closeArchiver();
-    boolean holdsAll =
-        RestorePoint.areIn(folder) && (isOfAll || !RestorePoints.areSetAside(folder));
-    FolderOwner.checkKind(folder, isOfAll && holdsAll);
+    FolderOwner.checkKind(folder);
     BackupSource source = first.source();
-    FolderOwner.checkHistory(
-        new RestorePlan(
-            holdsAll ? RestorePoint.ofFirst(folder) : folder, HistoryName.of(source.lineage())),
-        source.lineage(),
-        source.applied());
-    if (isOfAll) {
-      GroupsArchiver all = GroupsArchiver.ofKeeper(node, groups.get(), folder, every, scheduler);
-      archiver =
-          new Archiver(
-              true,
-              () -> all.reached().isPresent(),
-              all::isBackupDue,
-              all::problem,
-              all::commitsProblem,
-              all::status,
-              all::close);
-    } else {
-      LogArchiver one = first.keepUntilSharded(folder, every);
-      archiver =
-          new Archiver(
-              false,
-              () -> !one.reached().equals(LogPosition.NONE),
-              one::isBackupDue,
-              one::problem,
-              one::commitsProblem,
-              one::status,
-              one::close);
+    RestorePlan plan =
+        new RestorePlan(RestorePoints.current(folder, FIRST), HistoryName.of(source.lineage()));
+    FolderOwner.checkHistory(plan, source.lineage(), source.applied());
+    // Log files at the top, from release 0.11, go on until the new layout has a restore point.
+    if (plan.folder().equals(folder) && !plan.runs().isEmpty() && !host.hasRoutedGroups()) {
+      bridge = first.bridge(folder);
+      bridgeEnd = scheduler.deadline(FOR_THE_BRIDGE);
     }
-    LOG.info(
-        "{}: this node is now the backup keeper and will back up {} to {}",
-        node,
-        isOfAll ? "all groups" : "the store",
-        folder);
+    GroupsArchiver begun = new GroupsArchiver(node, host.groups(), folder, every, scheduler);
+    begun.start();
+    archiver = begun;
+    LOG.info("{}: this node is now the backup keeper and will back up to {}", node, folder);
+  }
+
+  private void endBridgeIfDone() {
+    LogArchiver old = bridge;
+    if (old != null && (old.hasNoted(LogPosition.NONE) || bridgeEnd.hasPassed())) {
+      bridge = null;
+      old.close();
+    }
   }
 
   /* The age of a node that stands by is that of the folder, so it rises without a keeper too. */
@@ -416,27 +466,42 @@ public final class BackupKeeper extends ClusterBackup {
           "the backup folder does not match this cluster: its newest commits were written"
               + " by another cluster, or before this cluster was restored or recovered");
     }
-    long kept = isOfAll ? RestorePoints.newestTimestamp(folder) : newest.end().timestamp();
-    if (!isOfAll) {
+    boolean isByPoints = host.hasRoutedGroups();
+    if (!isByPoints) {
+      long kept = newest.end().timestamp();
       first.restores(isReady && kept >= applied.timestamp() ? now : CommitTimes.time(kept));
-    } else if (kept > seenMoment) {
-      first.restores(CommitTimes.time(kept));
-      groups.get().sources().values().forEach(group -> group.restores(CommitTimes.time(kept)));
-      seenMoment = kept;
+    }
+    Map<String, Backups> replicas = host.replicas();
+    long point = isByPoints || replicas.size() > 1 ? RestorePoints.newestTimestamp(folder) : 0;
+    if (point > seenMoment) {
+      for (Map.Entry<String, Backups> replica : replicas.entrySet()) {
+        List<LogRun> own = readRuns(RestorePoint.of(folder, replica.getKey()));
+        if (!own.isEmpty()) {
+          long end = replica.getKey().equals(FIRST) ? point : own.getLast().end().timestamp();
+          replica.getValue().restores(CommitTimes.time(Math.min(point, end)));
+        }
+      }
+      seenMoment = point;
     }
     problem = null;
   }
 
   /* A folder that is away may come back, but an empty one restores nothing. */
   private List<LogRun> readRuns() throws IOException {
-    List<LogRun> runs =
-        LogRun.file(isOfAll ? RestorePoint.ofFirst(folder) : folder).read(LogRun::decode);
+    List<LogRun> runs = readRuns(RestorePoint.ofFirst(folder));
+    if (runs.isEmpty()) {
+      runs = readRuns(folder); // of a keeper of release 0.11
+    }
     if (runs.isEmpty() && first.knowsAge() && Files.isDirectory(folder)) {
       first.lost();
       first.setOldest(0);
       seenMoment = 0;
     }
     return runs;
+  }
+
+  private static List<LogRun> readRuns(Path group) throws IOException {
+    return LogRun.file(group).read(LogRun::decode);
   }
 
   /* Only for the diagnosis, so a failure is no problem of the backups. */
@@ -493,10 +558,10 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   private void closeArchiver() {
-    Archiver running = archiver;
-    if (running != null) {
-      running.close().run();
+    try (LogArchiver _ = bridge) {
+      Optional.ofNullable(archiver).ifPresent(GroupsArchiver::close);
       archiver = null;
+      bridge = null;
     }
   }
 

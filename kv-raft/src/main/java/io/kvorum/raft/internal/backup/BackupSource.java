@@ -5,7 +5,6 @@ import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
@@ -18,7 +17,6 @@ import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.backup.format.BackupBlobs;
-import io.kvorum.raft.internal.backup.format.BackupStream;
 import io.kvorum.raft.internal.group.blob.BlobReaders;
 import io.kvorum.raft.internal.group.blob.BlobSource;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
@@ -29,8 +27,6 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -40,6 +36,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -61,21 +58,23 @@ public final class BackupSource implements LogSource {
   private final CheckpointableStore store;
   private final Supplier<Commit> applied;
   private final BooleanSupplier isReady;
+  private final Function<Deadline, CompletableFuture<Long>> newest;
+  private final Function<Deadline, CompletableFuture<?>> emptyWrite;
   private final Cancellation closing;
   private final BlobSource blobs;
   private final BlobReaders readers;
   private final Ticker ticker;
 
   private volatile boolean hasAwaitedHistory;
-  private final BooleanSupplier isSharded;
 
   /**
    * @param applied the last entry that can be read in the store; committed, therefore
    * @param isReady whether the replica keeps up with its group
+   * @param newest as {@link #newest(Deadline)}
+   * @param emptyWrite commits an entry that changes no key
    * @param closing cancels running copies when the replica closes
    * @param blobs where the bytes of large values are
    * @param readers of this node, whose blobs are not deleted
-   * @param isSharded whether a backup of this group alone would lack keys of its store
    */
   public BackupSource(
       KvStateMachine stateMachine,
@@ -83,39 +82,34 @@ public final class BackupSource implements LogSource {
       CheckpointableStore store,
       Supplier<Commit> applied,
       BooleanSupplier isReady,
+      Function<Deadline, CompletableFuture<Long>> newest,
+      Function<Deadline, CompletableFuture<?>> emptyWrite,
       Cancellation closing,
       BlobSource blobs,
       BlobReaders readers,
-      BooleanSupplier isSharded,
       Ticker ticker) {
-    this.isSharded = isSharded;
     this.stateMachine = stateMachine;
     this.log = log;
     this.store = store;
     this.applied = applied;
     this.isReady = isReady;
+    this.newest = newest;
+    this.emptyWrite = emptyWrite;
     this.closing = closing;
     this.blobs = blobs;
     this.readers = readers;
     this.ticker = ticker;
   }
 
-  boolean isSharded() {
-    return isSharded.getAsBoolean();
+  @Override
+  public CompletableFuture<Long> newest(Deadline deadline) {
+    return newest.apply(deadline);
   }
 
-  /**
-   * Checks a backup of this group alone.
-   *
-   * @throws InvalidArgumentException if it would lack keys of {@code node.kv()}
-   */
-  public void checkAlone() {
-    if (isSharded()) {
-      throw new InvalidArgumentException(
-          "cannot back up only the first group, because the store is sharded (it has"
-              + " routes); back up all groups into a new folder, with groups().backup,"
-              + " keepClusterBackups or 'kv backup --sharded'");
-    }
+  /** Waits until this replica has applied all committed entries, also those that no read needs. */
+  void catchUp(Deadline deadline) {
+    var _ = Waiting.until(deadline, emptyWrite.apply(deadline), UnavailableException::new);
+    var _ = Waiting.until(deadline, newest(deadline), UnavailableException::new);
   }
 
   @Override
@@ -211,13 +205,13 @@ public final class BackupSource implements LogSource {
   }
 
   private boolean hasCheckpoint(long index) {
-    try (HeldCheckpoint newest = stateMachine.holdCheckpoint(HOLDER)) {
-      return newest != null && newest.index() >= index;
+    try (HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER)) {
+      return held != null && held.index() >= index;
     }
   }
 
   /** The newest checkpoint, to be copied. */
-  public CheckpointExport.Source newest() {
+  public CheckpointExport.Source newestCheckpoint() {
     HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
     if (held == null) {
       throw new UnavailableException(
@@ -274,15 +268,6 @@ public final class BackupSource implements LogSource {
       reader.close();
       held.close();
       throw new KvException("the backup failed: the replica's checkpoint cannot be read", e);
-    }
-  }
-
-  /** Writes the store into a stream, and the blobs that the store refers to. */
-  void write(OutputStream out) {
-    try (BlobReaders.Reader reader = readers.begin()) {
-      BackupStream.write(store, this::open, out);
-    } catch (IOException e) {
-      throw new UncheckedIOException("could not write the backup", e);
     }
   }
 

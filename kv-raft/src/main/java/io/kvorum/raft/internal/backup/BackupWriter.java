@@ -59,7 +59,6 @@ final class BackupWriter implements CheckpointExport.Note {
   }
 
   Backup write() throws IOException {
-    FolderOwner.checkKind(folder, false);
     BackupStorage storage = BackupStorage.of(folder);
     storage.create(folder);
     try (BackupStorage.Lock lock = storage.lock(folder)) {

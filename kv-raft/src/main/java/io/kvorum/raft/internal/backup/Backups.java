@@ -2,44 +2,31 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CancelledException;
-import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.internal.backup.folder.FolderOwner;
-import io.kvorum.raft.internal.backup.storage.BucketWaits;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the backups of a running replica. Thread-safe. */
+/** A running replica as a source of backups, and the age of those backups. Thread-safe. */
 public final class Backups implements Archivable, AutoCloseable {
-
-  private static final Duration SHORTEST = Duration.ofMinutes(1);
 
   private final Object mutex = new Object();
   private final String replica;
   private final BackupSource source;
   private final Scheduler scheduler;
   private final Set<LogArchiver> open = ConcurrentHashMap.newKeySet();
-  private final Set<LogArchiver> alone = ConcurrentHashMap.newKeySet(); // begun by the user
+
   private final RestorableNote note;
   private volatile @Nullable Instant restorable; // written under mutex
   private volatile @Nullable Instant firstKept; // likewise
@@ -56,92 +43,42 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /**
-   * Writes a full backup of all entries that the replica has applied into a folder, durably on
-   * return.
-   *
-   * @throws io.kvorum.api.StoreLockedException if another backup is being written there
-   * @throws KvException if it cannot be written; nothing of the backup stays
-   */
-  public Backup take(Path folder) {
-    source.checkAlone();
-    Instant begin = scheduler.now();
-    boolean isCurrent = source.isReady();
-    Cancellation closing = source.closing();
-    Backup backup =
-        BucketWaits.until(closing, () -> write(source.open(), folder, closing, scheduler));
-    restores(isCurrent ? begin : backup.time());
-    return backup;
-  }
-
-  /** Writes a full backup of all entries that the replica has applied into a stream. */
-  public void write(OutputStream out) {
-    source.checkAlone();
-    source.write(out);
-  }
-
-  /**
-   * Writes a checkpoint into a folder, as {@link #take(Path)} does, and releases the checkpoint.
+   * Writes a checkpoint into its group's folder, durably on return, and releases the checkpoint.
    */
   public static Backup write(
       CheckpointExport.Source checkpoint, Path folder, Cancellation cancel, Ticker ticker) {
     try (checkpoint) {
       return new BackupWriter(checkpoint, folder, cancel, ticker).write();
     } catch (IOException e) {
-      throw new KvException(
-          "the backup was not written to " + folder + ": " + DiskError.reason(e), e);
+      throw notWritten(folder, e);
     }
   }
 
-  /**
-   * Starts to archive commits in the folder, with a full backup now and at the given interval.
-   *
-   * @throws InvalidArgumentException if the interval is less than a minute, or the folder holds
-   *     something else
-   */
-  public LogArchiver keep(Path folder, Duration every) {
-    LogArchiver kept = keep(folder, every, () -> {}, this::restores);
-    alone.removeIf(LogArchiver::isClosed);
-    alone.add(kept);
-    return kept;
-  }
-
-  /** As {@link #keep(Path, Duration)}, for a keeper, which goes on with all groups by itself. */
-  LogArchiver keepUntilSharded(Path folder, Duration every) {
-    Runnable check =
-        () -> {
-          if (source.isSharded()) {
-            throw new CancelledException(
-                "the single-group backup has stopped because the store is now sharded");
-          }
-        };
-    return keep(folder, every, check, this::restores);
+  static KvException notWritten(Path folder, IOException e) {
+    return new KvException(
+        "the backup was not written to " + folder + ": " + DiskError.reason(e), e);
   }
 
   @Override
-  public LogArchiver archive(Path folder, Duration every) {
-    return keep(folder, every, () -> {}, time -> {}); // only a moment of all groups restores
+  public LogArchiver archive(Path folder, Duration every, Consumer<Instant> whenKept) {
+    return start(folder, every, whenKept);
   }
 
-  @Override
-  public Commit applied() {
-    return source.applied();
+  /** Continues the log files of a folder as far as that needs no full backup, and no new routes. */
+  LogArchiver bridge(Path folder) {
+    return start(folder, null, this::restores);
   }
 
-  /* whenKept is called with each time to which the folder can restore. */
-  private LogArchiver keep(
-      Path folder, Duration every, Runnable check, Consumer<Instant> whenKept) {
-    Preconditions.notNull(folder, "folder");
-    checkInterval(every);
-    FolderOwner.checkKindOnDisk(folder, false);
-    expect();
+  private LogArchiver start(Path folder, @Nullable Duration every, Consumer<Instant> whenKept) {
     LogArchiver kept =
-        new LogArchiver(replica, source, folder, every, check, whenKept, open::remove, scheduler);
+        new LogArchiver(replica, source, folder, every, whenKept, open::remove, scheduler);
     open.add(kept);
     kept.start();
     return kept;
   }
 
-  BackupSource source() {
+  @Override
+  public BackupSource source() {
     return source;
   }
 
@@ -177,25 +114,7 @@ public final class Backups implements Archivable, AutoCloseable {
     return restorable != null;
   }
 
-  /** Of the archivers that {@link #keep(Path, Duration)} has begun; empty if none runs. */
-  public Optional<BackupStatus> status() {
-    return together(alone.stream().filter(kept -> !kept.isClosed()).map(LogArchiver::status));
-  }
-
-  /** Several archivers as one, with the first problem and the oldest full backup. */
-  public static Optional<BackupStatus> together(Stream<BackupStatus> archivers) {
-    List<BackupStatus> all = archivers.toList();
-    return all.stream()
-        .max(Comparator.comparing(each -> each.fullBackupAge().orElse(Duration.ZERO)))
-        .map(oldest ->
-            new BackupStatus(
-                all.stream().anyMatch(BackupStatus::isKeeper),
-                all.stream().flatMap(each -> each.problem().stream()).findFirst(),
-                oldest.fullBackupAge(),
-                oldest.fullBackupInterval()));
-  }
-
-  @Override
+  /** Starts the clock of the {@link #age}, even if no backup succeeds. */
   public void expect() {
     synchronized (mutex) {
       if (firstKept == null) {
@@ -216,19 +135,6 @@ public final class Backups implements Archivable, AutoCloseable {
           note.update(time);
         }
       }
-    }
-  }
-
-  /**
-   * Checks the time between two full backups.
-   *
-   * @throws InvalidArgumentException if it is less than a minute
-   */
-  public static void checkInterval(Duration every) {
-    Preconditions.notNull(every, "every");
-    if (every.compareTo(SHORTEST) < 0) {
-      throw new InvalidArgumentException(
-          "the backup interval (every) is " + every + ", but must be at least a minute");
     }
   }
 

@@ -1,373 +1,429 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import static io.kvorum.raft.internal.backup.format.RestorePoint.FIRST;
+
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.call.StackReserve;
-import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.internal.backup.folder.FolderOwner;
-import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Copies the logs of all groups into one folder, and records restore points. Thread-safe. */
-public final class GroupsArchiver {
-
-  /** The groups of a store, as the process that archives them sees them. */
-  public interface Groups {
-
-    /** The source from which the node's first group is archived. */
-    Archivable first();
-
-    /** The source of each additional group, by name. A source stays the same while it works. */
-    Map<String, Archivable> sources();
-
-    /** Whether this process knows of additional groups without asking. Never blocks. */
-    default boolean knowsAdditionalGroups() {
-      return true;
-    }
-
-    /** The names of all additional groups that have a replica here. */
-    Set<String> hosted();
-
-    /** The timeout of calls. */
-    Duration timeout();
-
-    /**
-     * Finds a restore point of all groups.
-     *
-     * @throws KvException if there is none now
-     */
-    RestorePoint restorePoint(Deadline deadline);
-  }
+/**
+ * Copies the logs of all groups into one folder, and records restore points. Thread-safe.
+ *
+ * <p>Invariants: (1) a restore point is recorded only after each of its groups that is not behind
+ * is archived up to it. (2) A group without routes that fails is noted as behind, and holds back no
+ * other group. (3) A first group without additional groups gets no write from here.
+ */
+final class GroupsArchiver {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
 
-  private static final long MOMENT_MILLIS = TimeUnit.MINUTES.toMillis(1);
-  private static final int MOMENT_TRIES = 3;
-  private static final long AGAIN_MILLIS = 5_000;
+  private static final Duration BETWEEN_POINTS = Duration.ofMinutes(1);
+  private static final Duration AGAIN = Duration.ofSeconds(5);
+  private static final Duration LAST_POINT = Duration.ofSeconds(10);
+  private static final int MOST_TRIES = 10;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final Duration LAST_MOMENT = Duration.ofSeconds(10);
 
   private final String node;
-  private final Groups groups;
+  private final ClusterGroups groups;
   private final Path folder;
   private final Duration every;
   private final Scheduler scheduler;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
-  private final Map<String, LogArchiver> kept = new ConcurrentSkipListMap<>();
+  private final Worker worker;
   private final Progress progress;
+  private final Map<String, Kept> kept = new ConcurrentSkipListMap<>();
 
-  // Confined to one thread.
-  private Map<String, Archivable> sources = Map.of(); // the first group has the empty name
-  private SortedSet<String> omitted = new TreeSet<>();
-
-  private volatile @Nullable Instant reached;
+  // Written by one thread.
+  private volatile Optional<RestorePoint> last = Optional.empty(); // of the folder
+  private volatile Set<String> routed = Set.of();
+  private volatile boolean hasBegun;
   private volatile @Nullable KvException problem;
+  private volatile SortedMap<String, RuntimeException> behind = new TreeMap<>();
+  private Set<String> omitted = Set.of();
 
-  private GroupsArchiver(
-      String node, Groups groups, Path folder, Duration every, Scheduler scheduler) {
+  private record Kept(Archivable group, LogArchiver archiver) {}
+
+  /** The caller has checked that the folder is this store's. */
+  GroupsArchiver(
+      String node, ClusterGroups groups, Path folder, Duration every, Scheduler scheduler) {
     this.node = node;
     this.groups = groups;
     this.folder = folder;
     this.every = every;
     this.scheduler = scheduler;
     this.progress = new Progress(folder, scheduler);
-    this.thread = scheduler.thread("kvorum-" + node + "-backup", Stage.observed(this::run));
+    this.worker = scheduler.worker("kvorum-" + node + "-backup", Stage.observed(this::run));
   }
 
-  /** Starts to archive in a folder that the caller has checked, with regular full backups. */
-  static GroupsArchiver ofKeeper(
-      String node, Groups groups, Path folder, Duration every, Scheduler scheduler) {
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, scheduler);
-    backup.thread.start();
-    return backup;
+  /** Records restore points in the background from now on, and a last one at the close. */
+  void start() {
+    worker.start();
   }
 
-  /**
-   * Brings the folder to a restore point that is later than this call, durably on return. Takes a
-   * full backup once a day.
-   */
-  public static Instant once(String node, Groups groups, Path folder, Scheduler scheduler) {
-    FolderOwner.checkKind(folder, true);
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, Duration.ofDays(1), scheduler);
-    try {
-      Instant reached = backup.follow();
-      backup.awaitBackups();
-      return reached;
-    } catch (IOException e) {
-      throw backup.failed(e);
-    } finally {
-      backup.letGo();
-    }
-  }
-
-  /** The newest restore point; empty as long as there is none. */
-  Optional<Instant> reached() {
-    return Optional.ofNullable(reached);
+  /** Whether a restore point was recorded. */
+  boolean hasBegun() {
+    return hasBegun;
   }
 
   Optional<KvException> problem() {
-    return Optional.ofNullable(problem)
-        .or(progress::stall)
-        .or(() -> kept.values().stream().flatMap(group -> group.problem().stream()).findFirst());
+    return commitsProblem()
+        .or(() -> behind.entrySet().stream().findFirst().map(GroupsArchiver::lost))
+        .or(() -> archivers().flatMap(group -> group.problem().stream()).findFirst());
   }
 
-  /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
-  BackupStatus status() {
-    Stream<BackupStatus> own =
-        Stream.of(new BackupStatus(true, problem(), Optional.empty(), every));
-    return Backups.together(Stream.concat(own, kept.values().stream().map(LogArchiver::status)))
-        .orElseThrow();
-  }
-
-  /** The {@link #problem}, unless it concerns only the regular full backups. */
+  /** The {@link #problem}, unless it concerns only full backups, or a group without routes. */
   Optional<KvException> commitsProblem() {
     return Optional.ofNullable(problem)
         .or(progress::stall)
         .or(() ->
-            kept.values().stream().flatMap(group -> group.commitsProblem().stream()).findFirst());
+            kept.entrySet().stream()
+                .filter(group -> isOfStore(group.getKey()))
+                .flatMap(group -> group.getValue().archiver().commitsProblem().stream())
+                .findFirst());
+  }
+
+  /** The age of the newest full backup, in the group in which it is highest. */
+  Optional<Duration> fullBackupAge() {
+    return archivers().flatMap(group -> group.fullBackupAge().stream()).max(Duration::compareTo);
   }
 
   /** Whether a group should have another full backup by now. */
   boolean isBackupDue() {
-    return kept.values().stream().anyMatch(LogArchiver::isBackupDue);
+    return archivers().anyMatch(LogArchiver::isBackupDue);
+  }
+
+  /** Whether this has begun a group with a full backup, because its log could not be continued. */
+  boolean hasBackedUp(String name) {
+    return kept.containsKey(name) && kept(name).archiver().hasBackedUp();
+  }
+
+  private Stream<LogArchiver> archivers() {
+    return kept.values().stream().map(Kept::archiver);
+  }
+
+  private Kept kept(String name) {
+    return Objects.requireNonNull(kept.get(name));
+  }
+
+  private boolean isOfStore(String name) {
+    return name.equals(FIRST) || routed.contains(name);
   }
 
   private void run() {
-    long pause = 0;
-    while (!rested(pause)) {
+    Deadline due = scheduler.passed();
+    List<?> seen = List.of();
+    while (!worker.isStopping()) {
       try {
-        reached = follow();
-        problem = null;
-        pause = MOMENT_MILLIS;
+        List<?> now = circumstances();
+        if (due.hasPassed() || !now.equals(seen)) {
+          seen = now;
+          Set<String> before = behind.keySet();
+          RestorePoint point = record(groups.timeout(), worker::isStopping);
+          due = scheduler.deadline(before.containsAll(point.behind()) ? BETWEEN_POINTS : AGAIN);
+          problem = null;
+        }
       } catch (IOException | RuntimeException e) {
-        if (!isClosing()) {
+        if (!worker.isStopping()) {
           tell(e);
         }
-        // The other groups continue: only the restore point waits for a failing group.
-        kept.values().removeIf(LogArchiver::isClosed);
-        pause = AGAIN_MILLIS;
+        due = scheduler.deadline(AGAIN);
       }
+      worker.rest(1, TimeUnit.SECONDS);
     }
-    recordLastPoint();
+    try {
+      if (kept.containsKey(FIRST) && kept(FIRST).archiver().hasNoted(LogPosition.NONE)) {
+        var _ = record(LAST_POINT.dividedBy(2), scheduler.deadline(LAST_POINT)::hasPassed);
+      }
+    } catch (IOException | RuntimeException e) {
+      tell(e);
+    }
     letGo();
   }
 
-  /* Without a last restore point, the commits since the previous restore point would be archived
-   * but not restorable. */
-  private void recordLastPoint() {
-    if (reached != null) {
-      Deadline deadline = scheduler.deadline(LAST_MOMENT);
-      try {
-        reached =
-            recordPoint(() -> deadline, deadline::hasPassed)
-                .orElseThrow(() ->
-                    new UnavailableException(
-                        "cannot record a restore point: a new group has not been backed up yet",
-                        null));
-        problem = null;
-      } catch (IOException | RuntimeException e) {
-        tell(e);
-      }
-    }
-  }
-
-  private boolean isClosing() {
-    return closing.getCount() == 0;
+  /* A new group, a new full backup and a failure each call for a restore point at once. */
+  private List<?> circumstances() {
+    return List.of(
+        groups.known(),
+        archivers().map(LogArchiver::beginnings).toList(),
+        archivers().map(group -> group.commitsProblem().isPresent()).toList());
   }
 
   private void tell(Exception e) {
     if (problem == null) {
-      LOG.warn(
-          "{}: the backup of all groups to {} is failing: {}", node, folder, DiskError.reason(e));
+      LOG.warn("{}: the backup to {} is failing: {}", node, folder, DiskError.reason(e));
     }
-    problem = failed(e);
+    problem =
+        e instanceof KvException known
+            ? known
+            : new KvException("the backup to " + folder + " is failing: " + DiskError.reason(e), e);
   }
 
-  private KvException failed(Exception e) {
-    return e instanceof KvException known
-        ? known
-        : new KvException(
-            "the backup of all groups to " + folder + " is failing: " + DiskError.reason(e), e);
-  }
-
-  /* A group that has received keys since the last pass must be archived before the restore
-   * point. */
-  private Instant follow() throws IOException {
-    while (true) {
-      Map<String, Archivable> next = new HashMap<>(groups.sources());
-      next.put("", groups.first());
+  /**
+   * Archives all groups up to now, and records that restore point; durable on return. One thread at
+   * a time.
+   *
+   * @param timeout for a group's majority to answer
+   * @throws KvException if the first group or a group with routes fails
+   */
+  RestorePoint record(Duration timeout, Cancellation cancel) throws IOException {
+    for (int tries = 0; tries < MOST_TRIES; tries++) {
+      // The first group comes first: it finds out whether the folder is that of another store.
+      keep(FIRST);
+      await(FIRST, LogPosition.NONE, cancel);
+      Instant now = scheduler.now();
+      long firstTs = groups.get(FIRST).source().applied().timestamp();
+      if (last.isEmpty() || !RestorePoints.isNewest(folder, last.get())) {
+        last = RestorePoints.last(folder);
+      }
+      ClusterGroups.Census census = groups.census();
+      routed = census.routed();
+      SortedSet<String> names = census.wanted(last);
       for (String name : List.copyOf(kept.keySet())) {
-        if (!Objects.equals(next.get(name), sources.get(name))) { // its replica has come or gone
-          Objects.requireNonNull(kept.remove(name)).close();
+        if (!name.equals(FIRST) && !names.contains(name)) {
+          Objects.requireNonNull(kept.remove(name)).archiver().close();
         }
       }
-      sources = next;
-      // The first group comes first: it finds out whether the folder is that of another store.
-      keepGroup("", RestorePoint.ofFirst(folder));
-      await("", LogPosition.NONE, this::isClosing);
-      next.keySet().forEach(name -> keepGroup(name, RestorePoint.of(folder, name)));
-      next.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
-      Optional<Instant> noted =
-          recordPoint(() -> scheduler.deadline(groups.timeout()), this::isClosing);
-      if (noted.isPresent()) {
-        return noted.get();
-      }
-    }
-  }
 
-  private void keepGroup(String name, Path own) {
-    if (!kept.containsKey(name)) {
-      kept.put(name, Objects.requireNonNull(sources.get(name)).archive(own, every));
-    }
-  }
-
-  /* A position at which a group has applied everything up to a timestamp. */
-  private LogPosition awaitApplied(String name, long ts, Deadline deadline) {
-    while (true) {
-      Commit applied = Objects.requireNonNull(sources.get(name)).applied();
-      if (applied.timestamp() >= ts) {
-        return applied.position();
-      } else if (deadline.hasPassed()) {
-        throw new UnavailableException(
-            "cannot record a restore point: timed out waiting for this node's replica of group "
-                + name
-                + " to catch up",
-            null);
+      SortedMap<String, RuntimeException> failed = new TreeMap<>();
+      boolean isAlone = names.isEmpty() && RestorePoint.alone(firstTs).follows(last);
+      RestorePoint point =
+          isAlone ? RestorePoint.alone(firstTs) : ofAll(names, failed, timeout, cancel);
+      if (point != null && isKept(point, failed, timeout, cancel)) {
+        note(point.withBehind(failed.keySet(), last), failed);
+        if (!isAlone) {
+          point.timestamps().keySet().stream()
+              .filter(name -> !failed.containsKey(name))
+              .forEach(name -> kept(name).group().restores(now));
+        }
+        hasBegun = true;
+        return last.orElseThrow();
       }
-      scheduler.pause(POLL_NANOS, "while backing up the groups");
-    }
-  }
-
-  /* Empty if the restore point has a group that is not archived yet. */
-  private Optional<Instant> recordPoint(Supplier<Deadline> deadline, Cancellation cancel)
-      throws IOException {
-    for (int tries = 0; tries < MOMENT_TRIES; tries++) {
-      Instant now = scheduler.now();
-      RestorePoint point = groups.restorePoint(deadline.get());
-      if (!kept.containsKey("") || !kept.keySet().containsAll(point.groups())) {
-        return Optional.empty();
-      } else if (awaitKept("", point.firstTs(), deadline.get(), cancel)
-          && point.groups().stream()
-              .allMatch(name -> awaitKept(name, point.ts(), deadline.get(), cancel))) {
-        note(point);
-        sources.values().forEach(source -> source.restores(now));
-        return Optional.of(CommitTimes.time(point.ts()));
+      Optional<String> needed = failed.keySet().stream().filter(routed::contains).findFirst();
+      if (needed.isPresent()) {
+        if (last.isPresent()) {
+          note(last.get().withBehind(failed.keySet(), last), failed);
+        }
+        throw lost(Map.entry(needed.get(), Objects.requireNonNull(failed.get(needed.get()))));
       }
+      pause(cancel);
     }
     throw new UnavailableException(
-        "cannot record a restore point: the backup of one group has a gap in its recent"
-            + " commits; try again",
+        "cannot record a restore point: the groups or their backups keep changing; try again",
         null);
   }
 
-  /* False if the group was copied anew after the timestamp, which may then lie in a gap. */
-  private boolean awaitKept(String name, long ts, Deadline deadline, Cancellation cancel) {
-    await(name, awaitApplied(name, ts, deadline), cancel);
-    return Objects.requireNonNull(kept.get(name)).reachesBackTo(ts);
+  /** Throws if the last restore point has a group that is behind. */
+  void checkComplete() {
+    if (!behind.isEmpty()) {
+      throw lost(behind.firstEntry());
+    }
   }
 
-  private void note(RestorePoint point) throws IOException {
-    findOmitted(point);
-    progress.step();
+  /* Null if a group with routes has failed. */
+  private @Nullable RestorePoint ofAll(
+      Set<String> names,
+      Map<String, RuntimeException> failed,
+      Duration timeout,
+      Cancellation cancel) {
+    names.forEach(this::keep);
+    SortedSet<String> apart = new TreeSet<>(names);
+    confirm(groups, names, scheduler.deadline(timeout))
+        .forEach((name, newest) ->
+            attempt(
+                name,
+                failed,
+                cancel,
+                () -> {
+                  while (!newest.isDone()) {
+                    pause(cancel);
+                  }
+                  var _ = Waiting.until(scheduler.passed(), newest, UnavailableException::new);
+                  await(name, LogPosition.NONE, cancel);
+                }));
+    apart.removeIf(name -> routed.contains(name) || failed.containsKey(name));
+    return Collections.disjoint(routed, failed.keySet())
+        ? groups.restorePoint(apart, scheduler.deadline(timeout))
+        : null;
+  }
+
+  /** Asks the first group and these groups at once, each for {@link LogSource#newest}. */
+  static SortedMap<String, CompletableFuture<Long>> confirm(
+      ClusterGroups groups, Set<String> names, Deadline deadline) {
+    SortedMap<String, CompletableFuture<Long>> answers = new TreeMap<>();
+    Stream.concat(Stream.of(FIRST), names.stream())
+        .forEach(name ->
+            answers.put(
+                name,
+                CompletableFuture.completedFuture(name)
+                    .thenCompose(same -> groups.get(name).source().newest(deadline))));
+    return answers;
+  }
+
+  /* False if it has a new group, or if a group was copied anew since: it may then lie in a gap. */
+  private boolean isKept(
+      RestorePoint point,
+      Map<String, RuntimeException> failed,
+      Duration timeout,
+      Cancellation cancel) {
+    Map<String, Long> timestamps = point.timestamps();
+    if (!kept.keySet().containsAll(timestamps.keySet())) {
+      return false;
+    }
+    timestamps.forEach((name, ts) ->
+        attempt(
+            name,
+            failed,
+            cancel,
+            () -> {
+              LogSource source = kept(name).group().source();
+              await(name, awaitApplied(source, ts, scheduler.deadline(timeout)), cancel);
+            }));
+    return timestamps.entrySet().stream()
+        .allMatch(group ->
+            failed.containsKey(group.getKey())
+                ? point.apart().contains(group.getKey())
+                : kept(group.getKey()).archiver().reachesBackTo(group.getValue()));
+  }
+
+  /* If the first group fails, this node may be the one that is cut off. */
+  private static void attempt(
+      String name, Map<String, RuntimeException> failed, Cancellation cancel, Runnable step) {
     try {
-      RestorePoints.add(folder, point, omitted, scheduler);
-    } finally {
-      progress.pause();
-    }
-  }
-
-  private void findOmitted(RestorePoint point) {
-    SortedSet<String> found = new TreeSet<>(groups.hosted());
-    found.removeAll(point.groups());
-    if (!omitted.containsAll(found)) {
-      LOG.warn(
-          "{}: groups {} of this node are not in the backups in {}: they have not begun yet, or"
-              + " other nodes have separate groups of the same names",
-          node,
-          found,
-          folder);
-    }
-    omitted = found;
-  }
-
-  /* Releasing the folder cancels running full backups, which would then be missing for ever. */
-  private void awaitBackups() {
-    for (LogArchiver group : kept.values()) {
-      while (group.isBackupDue()) {
-        pause(group.backupFailure(), group.isClosed(), scheduler);
+      step.run();
+    } catch (KvException e) {
+      if (name.equals(FIRST) || cancel.isCancelled() || Thread.currentThread().isInterrupted()) {
+        throw e;
       }
+      failed.put(name, e);
+    }
+  }
+
+  private static UnavailableException lost(Map.Entry<String, RuntimeException> group) {
+    return new UnavailableException(
+        "cannot back up group " + group.getKey() + ": " + DiskError.reason(group.getValue()),
+        group.getValue());
+  }
+
+  private void keep(String name) {
+    Archivable group = groups.get(name);
+    Kept before = kept.get(name);
+    if (before != null && before.group().equals(group) && !before.archiver().isClosed()) {
+      return;
+    } else if (before != null) { // its replica has come or gone
+      before.archiver().close();
+    }
+    Consumer<Instant> whenKept =
+        time -> {
+          if (hasBegun && (routed.isEmpty() || !isOfStore(name))) { // else only a point restores
+            group.restores(time);
+          }
+        };
+    kept.put(name, new Kept(group, group.archive(RestorePoint.of(folder, name), every, whenKept)));
+  }
+
+  /** A position at which a group has applied everything up to a timestamp. */
+  static LogPosition awaitApplied(LogSource source, long ts, Deadline deadline) {
+    while (true) {
+      Commit applied = source.applied();
+      if (applied.timestamp() >= ts) {
+        return applied.position();
+      } else if (deadline.hasPassed()) {
+        throw new UnavailableException("timed out waiting for a replica to catch up", null);
+      }
+      deadline.ticker().pause(POLL_NANOS, "during a backup");
     }
   }
 
   private void await(String name, LogPosition position, Cancellation cancel) {
-    LogArchiver group = Objects.requireNonNull(kept.get(name));
+    LogArchiver group = kept(name).archiver();
     while (!group.hasNoted(position)) {
-      pause(group.commitsFailure(), group.isClosed() || cancel.isCancelled(), scheduler);
+      Optional<KvException> failure = group.commitsFailure();
+      if (failure.isPresent()) {
+        throw failure.get();
+      }
+      pause(() -> group.isClosed() || cancel.isCancelled());
     }
   }
 
-  private static void pause(Optional<KvException> failure, boolean hasEnded, Ticker ticker) {
-    if (failure.isPresent()) {
-      throw failure.get();
-    } else if (hasEnded) {
-      throw new UnavailableException("the backup stopped before all groups were backed up", null);
+  private void pause(Cancellation cancel) {
+    if (cancel.isCancelled()) {
+      throw new CancelledException("the backup stopped before all groups were backed up");
     }
-    ticker.pause(POLL_NANOS, "while backing up the groups");
+    scheduler.pause(POLL_NANOS, "during a backup");
   }
 
-  private void letGo() {
-    kept.values().forEach(LogArchiver::stop);
-    kept.values().forEach(LogArchiver::close);
+  private void note(RestorePoint point, SortedMap<String, RuntimeException> failed)
+      throws IOException {
+    SortedSet<String> left = new TreeSet<>(groups.hosted());
+    left.removeAll(point.groups());
+    left.removeAll(point.behind());
+    if (!omitted.containsAll(left)) {
+      LOG.warn(
+          "{}: groups {} of this node are not in the backups in {}: they have not begun yet, or"
+              + " other nodes have separate groups of the same names",
+          node,
+          left,
+          folder);
+    }
+    if (!behind.keySet().containsAll(failed.keySet())) {
+      LOG.warn("{}: the backups in {} are behind in the groups {}", node, folder, failed.keySet());
+    }
+    progress.step();
+    try {
+      if (!last.equals(Optional.of(point)) || !omitted.equals(left)) {
+        RestorePoints.add(folder, point, left, scheduler);
+      }
+    } finally {
+      progress.pause();
+    }
+    last = Optional.of(point);
+    omitted = left;
+    behind = failed;
+  }
+
+  /** Releases the folder. For a caller of {@link #record}, which has not called {@link #start}. */
+  void letGo() {
+    archivers().forEach(LogArchiver::stop);
+    archivers().forEach(LogArchiver::close);
     kept.clear();
   }
 
-  /** Waits; true once the archiver is closing. */
-  private boolean rested(long millis) {
-    try {
-      return closing.await(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new UnavailableException("interrupted while backing up the groups", e);
-    }
-  }
-
-  /** Records a last restore point, and stops. Idempotent. */
+  /** Ends what {@link #start} has begun. Idempotent. */
   void close() {
-    StackReserve.checkStep();
-    closing.countDown();
-    long end = scheduler.nanos() + TimeUnit.MINUTES.toNanos(1);
-    boolean _ = Blocking.despiteInterrupts(() -> Blocking.join(thread, end - scheduler.nanos()));
+    worker.stop();
+    var _ = worker.awaitEnd(1, TimeUnit.MINUTES);
   }
 }

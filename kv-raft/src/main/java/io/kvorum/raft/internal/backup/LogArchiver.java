@@ -13,8 +13,6 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
@@ -35,9 +33,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -45,13 +45,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Copies the log of one group into a folder of backups. Thread-safe. */
-public final class LogArchiver extends ContinuousBackup {
+/**
+ * Copies every commit of one group into its folder, about a second after the source has applied it,
+ * or at a bucket's commit interval. It continues the folder's log files if the source's log still
+ * reaches that far, and otherwise begins with a full backup. It retries after an error.
+ * Thread-safe.
+ */
+public final class LogArchiver implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogArchiver.class);
 
   private static final Duration HUNG = Duration.ofMinutes(10);
   private static final Duration SILENT = Duration.ofSeconds(5);
+  static final Duration NEVER = Duration.ofDays(36_500);
   private static final int CLOSE_SECONDS = 30;
   private static final long ROUND_MILLIS = 500;
   private static final long AGAIN_MILLIS = 5_000;
@@ -65,19 +71,21 @@ public final class LogArchiver extends ContinuousBackup {
   private final Path folder;
   private final RegularBackups regular;
   private final Progress progress;
-  private final Runnable check; // throws if no more commits may be archived
+  private final boolean isBridge;
   private final Consumer<Instant> whenKept;
   private final Consumer<LogArchiver> whenClosed;
   private final Worker worker;
   private final Scheduler scheduler;
   private final long intervalNanos;
   private final AtomicBoolean isAwaited = new AtomicBoolean();
+  private final AtomicInteger beginnings = new AtomicInteger();
 
   private volatile LogPosition reached = LogPosition.NONE;
   private volatile LogPosition noted = LogPosition.NONE;
   private volatile long sinceTs; // set before a position of its run is reached
   private volatile @Nullable KvException problem;
   private volatile boolean isAbandoned;
+  private volatile boolean hasBackedUp;
 
   // Confined to the archiver's thread.
   private BackupStorage.@Nullable Lock lock;
@@ -88,12 +96,14 @@ public final class LogArchiver extends ContinuousBackup {
   private @Nullable ArchiveWriter log;
   private LogSource.@Nullable Hold held;
 
+  /**
+   * @param every null for a {@link Backups#bridge}
+   */
   LogArchiver(
       String replica,
       LogSource source,
       Path folder,
-      Duration every,
-      Runnable check,
+      @Nullable Duration every,
       Consumer<Instant> whenKept,
       Consumer<LogArchiver> whenClosed,
       Scheduler scheduler) {
@@ -101,25 +111,31 @@ public final class LogArchiver extends ContinuousBackup {
     this.source = source;
     this.folder = folder;
     this.scheduler = scheduler;
-    this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff, scheduler);
+    this.regular =
+        new RegularBackups(
+            replica,
+            source,
+            folder,
+            Objects.requireNonNullElse(every, NEVER),
+            this::isBrokenOff,
+            scheduler);
     this.progress = new Progress(folder, scheduler);
     this.intervalNanos =
         BackupStorage.of(folder) instanceof ObjectStorage bucket
             ? bucket.commitInterval().toNanos()
             : 0;
     this.committedNanos = scheduler.nanos() - intervalNanos;
-    this.check = check;
+    this.isBridge = every == null;
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
     this.worker = scheduler.worker("kvorum-" + replica + "-backup", Stage.observed(this::run));
   }
 
-  /** Begins to archive a group of other nodes, as one of all groups. */
+  /** Begins to archive a group of other nodes. */
   public static LogArchiver ofRemote(
       String node, LogSource source, Path folder, Duration every, Scheduler scheduler) {
-    FolderOwner.checkKindOnDisk(folder, false);
     LogArchiver kept =
-        new LogArchiver(node, source, folder, every, () -> {}, time -> {}, one -> {}, scheduler);
+        new LogArchiver(node, source, folder, every, time -> {}, one -> {}, scheduler);
     kept.start();
     return kept;
   }
@@ -128,12 +144,12 @@ public final class LogArchiver extends ContinuousBackup {
     worker.start();
   }
 
-  @Override
+  /** The last entry that is durable in the folder; {@code NONE} if its files were lost. */
   public LogPosition reached() {
     return reached;
   }
 
-  @Override
+  /** Why no commits are copied at the moment, or else why the last full backup has failed. */
   public Optional<KvException> problem() {
     return commitsProblem().or(regular::problem).or(regular.progress()::stall);
   }
@@ -154,8 +170,18 @@ public final class LogArchiver extends ContinuousBackup {
     return has;
   }
 
-  BackupStatus status() {
-    return new BackupStatus(true, problem(), regular.age(), regular.interval());
+  Optional<Duration> fullBackupAge() {
+    return regular.age();
+  }
+
+  /** How often it has judged the folder anew, as after a gap or a new full backup. */
+  int beginnings() {
+    return beginnings.get();
+  }
+
+  /** Whether it has begun a run with a full backup. */
+  boolean hasBackedUp() {
+    return hasBackedUp;
   }
 
   /** Whether the commits from this timestamp up to {@link #reached} are archived without a gap. */
@@ -166,11 +192,6 @@ public final class LogArchiver extends ContinuousBackup {
   /** A reason to stop waiting for commits to be archived. */
   Optional<KvException> commitsFailure() {
     return Optional.ofNullable(problem).or(() -> progress.stall(HUNG));
-  }
-
-  /** A reason to stop waiting for the full backup that is due. */
-  Optional<KvException> backupFailure() {
-    return commitsFailure().or(regular::problem).or(() -> regular.progress().stall(HUNG));
   }
 
   /** Whether a full backup should be there by now, and is still missing. */
@@ -223,7 +244,6 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private void follow() throws IOException {
-    check.run();
     ArchiveWriter current = open();
     boolean isUrgent = isAwaited.getAndSet(false) || isClosed();
     if (isUrgent || scheduler.nanos() - committedNanos >= intervalNanos) {
@@ -248,14 +268,15 @@ public final class LogArchiver extends ContinuousBackup {
     Instant now = scheduler.now();
     boolean isCurrent = source.isReady();
     Commit applied = source.applied();
-    check.run(); // again: keys may have left the group during a full backup
     if (current.last().index() < applied.position().index()) {
       committedNanos = scheduler.nanos();
     }
     while (current.last().index() < applied.position().index()) {
       progress.step();
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
-      if (entry == null || !isKept(entry, current)) {
+      if (isBridge && (entry == null || RestorePlan.changesRoutes(entry))) {
+        throw endBridge();
+      } else if (entry == null || !isKept(entry, current)) {
         LOG.warn(
             "{}: continuous backup has a gap after log position {}: a log entry or large"
                 + " value was deleted before it could be archived. Starting a new full backup in"
@@ -264,6 +285,7 @@ public final class LogArchiver extends ContinuousBackup {
             current.last(),
             folder);
         current = beginAnew();
+        beginnings.incrementAndGet();
       }
     }
     if (!BackupStorage.isBucket(folder)) {
@@ -333,7 +355,6 @@ public final class LogArchiver extends ContinuousBackup {
       closeLog();
     }
     if (lock == null) {
-      FolderOwner.checkKind(folder, false);
       BackupStorage storage = BackupStorage.of(folder);
       storage.create(LogFile.directory(folder));
       lock = storage.lock(LogFile.directory(folder));
@@ -345,6 +366,7 @@ public final class LogArchiver extends ContinuousBackup {
     ArchiveWriter begun = begin();
     hasLostFile = false;
     failedBackups = 0;
+    beginnings.incrementAndGet();
     return begun;
   }
 
@@ -355,12 +377,13 @@ public final class LogArchiver extends ContinuousBackup {
     boolean readsAll = hasLostFile || !BackupStorage.isBucket(folder);
     RestorePlan plan = readsAll ? new RestorePlan(folder) : new RestorePlan(folder, history);
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
+    LostCommits.checkReached(plan, source);
     Predicate<LogRun> isOwn =
         run -> history.isNone() || run.history().isNone() || run.history().equals(history);
     Optional<ArchiveTip> tip =
         (readsAll ? ArchiveTip.read(plan, stepping(() -> isAbandoned)) : ArchiveTip.near(plan))
             .filter(found -> isOwn.test(found.run()));
-    if (tip.isPresent() && goesOnAt(tip.get())) {
+    if (tip.isPresent() && goesOnAt(tip.get(), history)) {
       BackupManifest newest = plan.current().get(plan.current().size() - 1);
       regular.found(ageOf(newest.path(), scheduler));
       sinceTs = newest.timestamp();
@@ -384,10 +407,13 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   /* Positions alone do not prove one log: a group without an id, or a copied one, has the same. */
-  private boolean goesOnAt(ArchiveTip tip) throws IOException {
+  private boolean goesOnAt(ArchiveTip tip, HistoryName history) throws IOException {
     if (tip.lastCommand().isPresent()) {
       LogReplay.Entry kept = tip.lastCommand().get();
       if (source.holds(kept.position()) && !kept.equals(source.entry(kept.position().index()))) {
+        if (!history.isNone() && history.equals(tip.run().history())) {
+          throw FolderOwner.lostCommits(folder, tip.run().end());
+        }
         return false;
       }
     }
@@ -400,8 +426,15 @@ public final class LogArchiver extends ContinuousBackup {
     return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
   }
 
+  private CancelledException endBridge() {
+    stop();
+    return new CancelledException("the log files of the old layout end here");
+  }
+
   private ArchiveWriter beginAnew() throws IOException {
-    if (log != null) {
+    if (isBridge) {
+      throw endBridge();
+    } else if (log != null) {
       log.note(true);
     }
     closeLog();
@@ -417,6 +450,7 @@ public final class LogArchiver extends ContinuousBackup {
       throw e;
     }
     failedBackups = 0;
+    hasBackedUp = true;
     regular.found(0);
     BackupManifest base = BackupManifest.read(backup.path());
     sinceTs = base.timestamp();
@@ -476,6 +510,7 @@ public final class LogArchiver extends ContinuousBackup {
     worker.stop();
   }
 
+  /** Copies the commits that are applied by now, and cancels a full backup. Idempotent. */
   @Override
   public void close() {
     StackReserve.checkStep();

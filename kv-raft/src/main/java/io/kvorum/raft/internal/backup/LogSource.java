@@ -8,8 +8,10 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.runtime.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,9 @@ public interface LogSource {
 
   /** The last entry that can be read in the store; committed, therefore. */
   Commit applied();
+
+  /** A timestamp that covers every acknowledged write. Fails without a majority of the group. */
+  CompletableFuture<Long> newest(Deadline deadline);
 
   /** Whether the log still has this entry, of this term. */
   boolean holds(LogPosition position) throws IOException;

@@ -93,10 +93,6 @@ final class RegularBackups {
         : Optional.empty();
   }
 
-  Duration interval() {
-    return Duration.ofNanos(everyNanos);
-  }
-
   /** Whether the next backup is due; it may be in progress. */
   boolean isDue() {
     return scheduler.nanos() - lastNanos >= everyNanos;

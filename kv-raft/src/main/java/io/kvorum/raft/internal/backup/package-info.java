@@ -2,7 +2,20 @@
 /**
  * Backups of the replicated key space: taken while a replica runs, and restored into a new group.
  *
- * <p>A folder of backups holds:
+ * <p>A folder of backups holds a folder for each group, and the restore points of all:
+ *
+ * <pre>
+ *   first/          of the first group of the nodes, which holds the routes
+ *   groups/NAME/    of each other group
+ *   MOMENTS         "kvorum-moments 1\n" and a line for each restore point, the oldest first
+ *   NEWEST          "kvorum-newest 1\n" timestamp " " [ name { "," name } ] "\n" checksum "\n":
+ *                   the last restore point, and the writer's groups that were left out then
+ *   earlier-moments/TIMESTAMP   a page: as MOMENTS, with points before this one, of 19 digits
+ *   LOCK            held while these are written
+ *   keeper/LOCK     held by the writer that archives the logs
+ * </pre>
+ *
+ * The folder of a group holds:
  *
  * <pre>
  *   checkpoint-TERM_INDEX/     a backup: everything up to this position of the log
@@ -15,7 +28,6 @@
  *   END                        how far the log files were durable
  *   OWNER                      the history to which an operator has assigned the folder, if any
  *   LOCK, log/LOCK             held while a replica writes a backup or archives commits there
- *   keeper/LOCK                held by the node that keeps the backups of its cluster
  *   unfinished-.../            being written, or left by a crash; the next backup deletes it
  * </pre>
  *
@@ -62,38 +74,38 @@
  * position names one entry in the whole folder. Backups without an id are compared by timestamps
  * and positions.
  *
- * <p>A folder of a store over several groups holds a folder as above for each group, and the
- * restore points to which all can be restored together:
+ * <p><b>Restore points.</b>
  *
  * <pre>
- *   first/          of the first group of the nodes, which holds the routes
- *   groups/NAME/    of each other group
- *   MOMENTS         "kvorum-moments 1\n" and a line for each moment, the oldest first
- *   NEWEST          "kvorum-newest 1\n" timestamp " " [ name { "," name } ] "\n" checksum "\n":
- *                   the last moment, and the writer's groups that were left out then
- *   earlier-moments/TIMESTAMP   a page: as MOMENTS, with moments before this one, of 19 digits
- *   UNSHARDED       "kvorum-unsharded 1\n" [ timestamp "\n" ] checksum "\n"
- *   LOCK            held while these are written
- *
- *   line := time " " timestamp " " timestamp of the first group " " names " " crc "\n"
- *   names := name { "," name } | "-"
+ *   line  := time [ "/" apart "/" behind ] " " timestamp " " timestamp of the first group " "
+ *            groups " " crc "\n"
+ *   groups, apart, behind := name { "," name } | "-"
  * </pre>
  *
  * {@code crc} is the CRC32C of the line up to itself, in hexadecimal. The last line may end early:
- * there its writer was stopped. Each restore point is a cut, see {@code
+ * there its writer was stopped. A line with the timestamp of the one before replaces it. Releases
+ * up to 0.11 take {@code apart} and {@code behind} for a part of the time.
+ *
+ * <p>For the groups with routes, a restore point is a cut, see {@code
  * io.kvorum.raft.internal.cluster.shard}: every transaction that was decided before the cut is
  * committed in all groups, and no group commits at or below it later. So a transaction that is
- * still prepared there was never decided, and a restore aborts it. A group without routes shares no
- * transaction with the others, so its log is only brought to the timestamp. A keeper whose store
- * gets additional groups goes on in the same folder; the earlier backups stay at its top, and
- * restore the times up to their {@code END}. Until a restore point after the timestamp in {@code
- * UNSHARDED} is noted, the backups at the top are the current ones again.
+ * still prepared there was never decided, and a restore aborts it. The groups in {@code apart} have
+ * no routes, and are each restored to the wanted time. So is the first group if all others are
+ * apart, unless it has got groups with routes by then: it then ends before those routes. The groups
+ * in {@code behind} may lack acknowledged writes; {@code (first)} there marks a backup without a
+ * majority.
+ *
+ * <p><b>The old layout.</b> Releases up to 0.11 have kept a store of one group at the top of the
+ * folder. These backups restore the times up to their {@code END}, and are the current ones until
+ * the folder has a restore point. The first keeper continues their log until then, so that no gap
+ * is left. If there is a file {@code UNSHARDED}, {@code "kvorum-unsharded 1\n" [ timestamp "\n" ]
+ * checksum "\n"}, only a restore point after its timestamp counts.
  *
  * <p>Pages are written in a bucket, from feature level 4 on. Each page, and {@code MOMENTS}, begins
  * with a restore point of the page before it. A repeated restore point counts once.
  *
- * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
- * refers to bytes of large values, they come first:
+ * <p>A backup as a stream, from a release up to 0.11, is a snapshot stream, see {@code
+ * io.kvorum.store.snapshot}. If the store refers to bytes of large values, they come first:
  *
  * <pre>
  *   stream := ("KVPARTS1" part* 0(u8))? snapshot stream

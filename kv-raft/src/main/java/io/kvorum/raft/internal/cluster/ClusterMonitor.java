@@ -57,6 +57,8 @@ public final class ClusterMonitor implements AdditionalGroups {
   private volatile Set<String> moving = Set.of();
   private final Map<String, String> startFailures = new ConcurrentHashMap<>(); // by group
 
+  private final Map<String, Set<String>> lastReported = new ConcurrentHashMap<>(); // by node
+
   // After a start, the node asks the others which groups count it: it may have lost its directory.
   private final Set<String> heard = ConcurrentHashMap.newKeySet(); // they know of no missing group
   private volatile boolean hasHeardEnough;
@@ -86,7 +88,7 @@ public final class ClusterMonitor implements AdditionalGroups {
   }
 
   @Override
-  public Optional<String> behind(boolean onlyBegun) {
+  public Optional<String> behind() {
     if (!hasHeardEnough && !heard.containsAll(members().keySet())) {
       return Optional.of("the node is discovering its additional groups from the other nodes");
     } else if (isNew) {
@@ -95,14 +97,9 @@ public final class ClusterMonitor implements AdditionalGroups {
     }
     return replicas.additional().values().stream()
         .filter(hosted -> !hosted.isRemoved() && !isMoving(hosted))
-        .filter(hosted -> !onlyBegun || !hasEmptyLog(hosted))
         .flatMap(
             hosted -> hosted.behind().map(why -> "group " + hosted.name() + ": " + why).stream())
         .reduce((some, more) -> some + "; " + more);
-  }
-
-  private static boolean hasEmptyLog(HostedReplica hosted) {
-    return hosted.running().filter(own -> own.server().configuration().index() < 0).isPresent();
   }
 
   @Override
@@ -230,7 +227,26 @@ public final class ClusterMonitor implements AdditionalGroups {
                     ask(node, members.getOrDefault(node, node), millis)
                         .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(nothing -> new ClusterView(own.build(), members, catalog, answers));
+        .thenApply(nothing -> remember(new ClusterView(own.build(), members, catalog, answers)));
+  }
+
+  private ClusterView remember(ClusterView view) {
+    lastReported.keySet().retainAll(view.members().keySet());
+    for (String node : view.reporters()) {
+      Set<String> begun = new TreeSet<>(view.status(node).getGroupsMap().keySet());
+      begun.removeIf(
+          name -> name.equals(Layout.FIRST) || view.replica(node, name).getVotersCount() == 0);
+      lastReported.put(node, begun);
+    }
+    return view;
+  }
+
+  /** The additional groups that the silent nodes of a view had when this node last heard them. */
+  public Set<String> groupsOfSilentNodes(ClusterView view) {
+    return view.members().keySet().stream()
+        .filter(node -> !view.reporters().contains(node))
+        .flatMap(node -> lastReported.getOrDefault(node, Set.of()).stream())
+        .collect(Collectors.toSet());
   }
 
   /* The view learns the id of a node that has taken the address, and whether that node is new. */

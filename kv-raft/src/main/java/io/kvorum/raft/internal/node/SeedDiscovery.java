@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -41,9 +42,10 @@ import org.slf4j.LoggerFactory;
  *   <li>A seed of another history counts against the node, see {@link SeedHistories}.
  * </ul>
  *
- * <p>Seeds that object also hold writes back if they run a <em>rival</em>: a cluster of the same
- * name with a leader and more voters. So a single stray node never stops a cluster. Equally many
- * voters suffice against a new directory that has acknowledged nothing. Thread-safe.
+ * <p>Seeds that object also hold writes back if they run a <em>rival</em>: a cluster of any name
+ * with a leader and more voters. So a single stray node never stops a larger cluster. Equally many
+ * voters suffice against a restored or recovered store, and against a new directory that has
+ * acknowledged nothing. Thread-safe.
  */
 final class SeedDiscovery implements AutoCloseable {
 
@@ -64,6 +66,7 @@ final class SeedDiscovery implements AutoCloseable {
   private final MemberLookup lookup;
   private final PeerLinks strangers; // to any address; they name no history, so all nodes answer
   private final Worker rounds;
+  private final boolean isFork;
   private final CompletableFuture<@Nullable Void> firstRound = new CompletableFuture<>();
   private final Set<String> visited = ConcurrentHashMap.newKeySet(); // in the current round
   private volatile int rivalVoters; // the most that were seen during the present objection
@@ -81,6 +84,8 @@ final class SeedDiscovery implements AutoCloseable {
     this.lookup = new MemberLookup(this::ask, scheduler, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS));
     this.strangers = handle.links().beyond(context.settings().self().address());
     this.isUnused = context.directory().identity().start().number() == 1;
+    this.isFork =
+        Lineage.of(first.state().store()).current().filter(Lineage.History::isFork).isPresent();
     this.rounds = scheduler.worker("kvorum-" + context.id() + "-seeds", this::run);
   }
 
@@ -99,13 +104,13 @@ final class SeedDiscovery implements AutoCloseable {
   /** Why the seeds keep the node from accepting writes; empty if they do not. */
   Optional<String> obstacleToWrites() {
     return !firstRound.isDone() && voters() == 1
-        ? Optional.of("this node is still checking its seeds for another cluster of its name")
+        ? Optional.of("this node is still checking its seeds for another cluster")
         : rivalry();
   }
 
   private Optional<String> rivalry() {
     int rival = rivalVoters;
-    return rival > 0 && (isUnused ? rival >= voters() : rival > voters())
+    return rival > 0 && ((isUnused || isFork) ? rival >= voters() : rival > voters())
         ? histories.objection().map(why -> "this node accepts no writes, because " + why)
         : Optional.empty();
   }
@@ -159,7 +164,8 @@ final class SeedDiscovery implements AutoCloseable {
 
   private int askRivals() {
     MemberLookup ofAnyHistory = new MemberLookup(strangers, scheduler, lookup.timeoutMillis());
-    return Blocking.join(ofAnyHistory.findAll(handle.server().group(), histories.others())).stream()
+    return histories.others().stream().map(ofAnyHistory::ask).toList().stream()
+        .flatMap(response -> Blocking.join(response).answer().stream())
         .filter(reply -> reply.leader().isPresent())
         .mapToInt(reply -> reply.addresses().size())
         .max()

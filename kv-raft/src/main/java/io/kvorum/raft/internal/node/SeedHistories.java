@@ -73,6 +73,7 @@ final class SeedHistories {
             + others
             + " have another history than this node: they were founded or restored as a"
             + " separate cluster. Stop the nodes of the unwanted cluster, move their data"
-            + " directories away, and restart them so that they join");
+            + " directories away, and restart them so that they join. A trial restore needs seeds"
+            + " of its own");
   }
 }

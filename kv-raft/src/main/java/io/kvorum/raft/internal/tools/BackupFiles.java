@@ -29,9 +29,10 @@ public final class BackupFiles {
     return RestorePoint.restoresAll(folder, MvccStore.LATEST);
   }
 
-  /** The newest timestamp to which all groups can be restored. */
-  public static long newestOfAllGroups(Path folder) throws IOException {
-    return RestorePoint.newest(folder, MvccStore.LATEST).ts();
+  /** The newest timestamp to which a sharded store can be restored; empty for one group. */
+  public static Optional<Long> newestOfAllGroups(Path folder) throws IOException {
+    RestorePoint newest = RestorePoint.newest(folder, MvccStore.LATEST);
+    return newest.isInOneGroup() ? Optional.empty() : Optional.of(newest.ts());
   }
 
   public static Path ofFirstGroup(Path folder) {

@@ -6,7 +6,6 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,12 +45,12 @@ public final class DataClient implements AutoCloseable {
     return cluster.millis();
   }
 
-  public Instant backupAll(Path folder) {
-    return cluster.backupAll(folder);
+  public Backup backup(Path folder) {
+    return cluster.backup(folder);
   }
 
-  public Backup backupReplica(Path folder) {
-    return replica.backup(folder);
+  public Backup backupWithoutMajority(Path folder) {
+    return cluster.backupWithoutMajority(folder);
   }
 
   public Map<String, String> replicaStatus() {

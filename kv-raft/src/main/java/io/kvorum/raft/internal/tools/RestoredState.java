@@ -11,6 +11,7 @@ import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.backup.format.NewestKept;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.client.group.LargeReads;
 import io.kvorum.raft.internal.cluster.restore.Restore;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
@@ -101,16 +102,15 @@ public final class RestoredState implements AutoCloseable {
     }
     // Restore points lie a minute apart. Up to the newest one, each group has all its commits.
     RestorePoint newest = RestorePoint.newest(source, MvccStore.LATEST);
+    Path ofFirst = RestorePoint.ofFirst(source);
     end = newest.ts();
-    isRestorePoint = moment >= end;
-    upTo = Math.min(moment, end);
-    additional =
-        new TreeSet<>((isRestorePoint ? newest : RestorePoint.newest(source, moment)).groups());
-    StoreReader first =
-        fill(
-            Sharding.FIRST,
-            RestorePoint.ofFirst(source),
-            isRestorePoint ? newest.firstTs() : moment);
+    if (newest.isInOneGroup()) {
+      end = NewestKept.in(ofFirst).map(kept -> kept.last().timestamp()).orElse(end);
+    }
+    isRestorePoint = moment >= end && !newest.isInOneGroup();
+    upTo = isRestorePoint ? end : moment;
+    additional = new TreeSet<>(new RestorePoints(source).at(upTo).groups());
+    StoreReader first = fill(Sharding.FIRST, ofFirst, isRestorePoint ? newest.firstTs() : moment);
     additional.addAll(Sharding.groupsWithKeys(first));
   }
 

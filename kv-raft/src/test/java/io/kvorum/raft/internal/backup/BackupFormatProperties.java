@@ -146,7 +146,7 @@ class BackupFormatProperties {
   /** No array can hold a file of that length. */
   @Example
   void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
-    RestorePoint moment = new RestorePoint(LogTime.ofMillis(1000), 1, new TreeSet<>());
+    RestorePoint moment = RestorePoint.alone(LogTime.ofMillis(1000));
     RestorePoints.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
     String line = Files.readAllLines(RestorePoints.file(folder)).get(1);
     long whole = 3L << 30;
@@ -170,7 +170,12 @@ class BackupFormatProperties {
     for (int i = 1; i <= 3; i++) {
       long ts = LogTime.ofMillis(i * 1000L + random.nextInt(1000));
       written.add(
-          new RestorePoint(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
+          new RestorePoint(
+              ts,
+              ts - random.nextInt(99),
+              Set.of("a", "b" + i),
+              i == 1 ? Set.of() : Set.of("a"),
+              i == 3 ? Set.of("a", "c") : Set.of()));
       RestorePoints.add(folder, written.get(i - 1), new TreeSet<>(), Scheduler.SYSTEM);
     }
     assertThat(new RestorePoints(folder).all()).isEqualTo(written);

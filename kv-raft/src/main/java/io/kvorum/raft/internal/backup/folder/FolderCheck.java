@@ -30,6 +30,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,12 +43,15 @@ final class FolderCheck {
 
   private final Map<Path, StoreCheck.Report> results = new LinkedHashMap<>();
   private final List<String> warnings = new ArrayList<>();
+  private final Map<Path, List<Span>> groups = new HashMap<>();
+  private final NavigableSet<Long> routeChanges = new TreeSet<>();
 
   BackupReport run(Path dir) throws IOException {
     List<Span> spans;
     if (RestorePoint.areIn(dir)) {
       spans = new ArrayList<>(RestorePoints.hasEarlierBackups(dir) ? group(dir) : List.of());
       spans.addAll(allGroups(dir));
+      spans = merged(spans);
     } else if (BackupManifest.isBackup(dir)) {
       spans = single(dir);
     } else {
@@ -156,6 +161,7 @@ final class FolderCheck {
     } else {
       walk.damage().ifPresent(damage -> problem(plan.folder(), damage));
     }
+    routeChanges.addAll(walk.routeChanges());
     return walk.end();
   }
 
@@ -181,27 +187,111 @@ final class FolderCheck {
       warnings.add(
           folder + " does not hold these groups of the keeper's node: " + restorePoints.omitted());
     }
-    Map<Path, List<Span>> groups = new HashMap<>();
+    List<RestorePoint> points = restorePoints.all();
+    Path first = RestorePoint.ofFirst(folder);
     List<Span> spans = new ArrayList<>();
     long joinsUpTo = -1;
-    for (int i = 0; i < restorePoints.all().size(); i++) {
-      RestorePoint point = restorePoints.all().get(i);
-      boolean restores = true;
-      for (Map.Entry<Path, Long> group : point.timestamps(folder).entrySet()) {
-        List<Span> own = groups.get(group.getKey());
-        if (own == null) {
-          own = group(group.getKey());
-          groups.put(group.getKey(), own);
-        }
-        restores &=
-            covers(group.getKey(), own, group.getValue(), i == restorePoints.all().size() - 1);
+    for (int i = 0; i < points.size(); i++) {
+      RestorePoint point = points.get(i);
+      RestorePoint next = i + 1 < points.size() ? points.get(i + 1) : null;
+      boolean hasFirst = covers(first, spans(first), point.firstTs(), next == null);
+      boolean hasOthers = true;
+      for (String name : point.groups()) {
+        hasOthers &= covers(folder, name, point, next == null);
       }
-      if (restores) {
+      boolean isCut = !point.isInOneGroup() && hasFirst && hasOthers;
+      if (isCut) {
         add(spans, point.ts(), point.ts(), point.ts() <= joinsUpTo);
+      } else if (point.isInOneGroup() && hasOthers) {
+        long from = i == 0 && point.groups().isEmpty() ? 0 : point.ts();
+        addCommits(spans, spans(first), from, until(point, next, spans(first)));
       }
-      joinsUpTo = restores ? LogTime.after(point.ts(), NEAR_MILLIS) : -1;
+      joinsUpTo = isCut ? LogTime.after(point.ts(), NEAR_MILLIS) : -1;
     }
-    return spans;
+    List<Span> all = merged(spans);
+    if (!points.isEmpty()) {
+      points.getLast().behind().forEach(name -> tellBehind(folder, name, points.getLast()));
+      points.getLast().apart().forEach(name -> warnOfGaps(folder, name, all));
+    }
+    return all;
+  }
+
+  private List<Span> spans(Path group) throws IOException {
+    List<Span> own = groups.get(group);
+    if (own == null) {
+      own = group(group);
+      groups.put(group, own);
+    }
+    return own;
+  }
+
+  /* How far the commits of the first group restore by themselves, after a point in one group. */
+  private long until(RestorePoint point, @Nullable RestorePoint next, List<Span> ofFirst) {
+    if (next != null && next.isInOneGroup()) {
+      return Math.max(point.ts(), next.ts());
+    }
+    long end =
+        ofFirst.stream()
+            .filter(span -> span.first() <= point.ts())
+            .mapToLong(Span::last)
+            .max()
+            .orElse(0);
+    return point.inOneGroupUntil(routeChanges, next == null ? end : Math.min(end, next.ts()));
+  }
+
+  private static void addCommits(List<Span> spans, List<Span> ofFirst, long from, long to) {
+    ofFirst.stream()
+        .filter(span -> span.first() <= to && from <= span.last())
+        .forEach(
+            span -> spans.add(new Span(Math.max(from, span.first()), Math.min(to, span.last()))));
+  }
+
+  private static List<Span> merged(List<Span> spans) {
+    List<Span> merged = new ArrayList<>();
+    for (Span span : spans.stream().sorted(Comparator.comparingLong(Span::first)).toList()) {
+      long end = merged.isEmpty() ? -1 : merged.getLast().last();
+      add(merged, span.first(), Math.max(end, span.last()), span.first() <= end);
+    }
+    return merged;
+  }
+
+  private void tellBehind(Path folder, String name, RestorePoint point) {
+    Path group = RestorePoint.of(folder, name);
+    List<Span> own = groups.getOrDefault(group, List.of());
+    problem(
+        group,
+        "group "
+            + name
+            + " is behind, and may lack acknowledged writes: "
+            + (point.behind().contains(RestorePoint.FIRST)
+                ? "the backup was taken without a majority"
+                : "it could not be backed up")
+            + (own.isEmpty()
+                ? ", and a restore leaves it out"
+                : ", and its commits end at " + CommitTimes.describe(own.getLast().last())));
+  }
+
+  private void warnOfGaps(Path folder, String name, List<Span> ofStore) {
+    List<Span> own = merged(groups.getOrDefault(RestorePoint.of(folder, name), List.of()));
+    for (int i = 1; i < own.size(); i++) {
+      long from = own.get(i - 1).last();
+      long to = own.get(i).first();
+      if (ofStore.stream()
+          .anyMatch(span -> Math.max(span.first(), from) < Math.min(span.last(), to))) {
+        warnings.add(
+            "group " + name + " is behind in a restore to a time from " + new Span(from, to));
+      }
+    }
+  }
+
+  /* A group without routes that was behind needs only an earlier state. */
+  private boolean covers(Path folder, String name, RestorePoint point, boolean isNewest)
+      throws IOException {
+    Path group = RestorePoint.of(folder, name);
+    List<Span> own = spans(group);
+    boolean isBehind = point.apart().contains(name) && point.behind().contains(name);
+    return (isBehind && own.stream().anyMatch(span -> span.first() <= point.ts()))
+        || covers(group, own, point.ts(), isNewest);
   }
 
   /* A restore point from before the oldest backup was given up with the backups that were

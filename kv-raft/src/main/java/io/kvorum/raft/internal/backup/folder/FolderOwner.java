@@ -9,7 +9,6 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.backup.format.Assignment;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
-import io.kvorum.raft.internal.backup.format.Histories;
 import io.kvorum.raft.internal.backup.format.Histories.Point;
 import io.kvorum.raft.internal.backup.format.HistoryName;
 import io.kvorum.raft.internal.backup.format.LogFile;
@@ -37,56 +36,15 @@ public final class FolderOwner {
   private FolderOwner() {}
 
   /**
-   * Refuses a folder that holds something else than backups of this kind.
+   * Refuses a data directory, and a part of a folder of backups.
    *
-   * @param ofAll whether the backups are of all groups of a store, or of one group
    * @throws InvalidArgumentException naming the folder
    */
-  public static void checkKind(Path folder, boolean ofAll) {
-    checkNoDataDirectory(folder);
-    if (!ofAll && RestorePoint.areIn(folder)) {
-      try {
-        checkGivenBack(folder);
-      } catch (IOException e) {
-        throw Folders.unreadable(folder, e);
-      }
-    } else if (ofAll && !RestorePoint.areIn(folder) && Folders.holdsBackups(folder)) {
-      throw refusal(
-          folder,
-          "cannot be used to back up a sharded store: it already holds backups of one group");
-    }
-  }
-
-  private static void checkGivenBack(Path folder) throws IOException {
-    if (!RestorePoints.areSetAside(folder)) {
-      String found = "holds backups of all groups of a store";
-      throw neverSharded(folder).stream()
-          .reduce((earlier, later) -> later)
-          .map(history -> unassigned(folder, history, found))
-          .orElseGet(() -> refusal(folder, found));
-    }
-  }
-
-  /* The histories in a folder of all groups that have only backups of one group there. */
-  private static List<HistoryName> neverSharded(Path store) throws IOException {
-    Histories sharded = new RestorePlan(RestorePoint.ofFirst(store)).histories();
-    return new RestorePlan(store)
-        .histories().points().stream()
-            .map(Point::history)
-            .filter(history -> !history.isNone() && sharded.last(history.id()).isEmpty())
-            .toList();
-  }
-
-  public static void checkNoDataDirectory(Path folder) {
+  public static void checkKind(Path folder) {
     if (Files.exists(folder.resolve("IDENTITY"))) {
       throw refusal(folder, "cannot be used for backups: it is a replica's data directory");
-    }
-  }
-
-  /** As {@link #checkKind}, but leaves a bucket to the archiver's thread: it may not answer. */
-  public static void checkKindOnDisk(Path folder, boolean ofAll) {
-    if (!BackupStorage.isBucket(folder)) {
-      checkKind(folder, ofAll);
+    } else if (!storeOf(folder).equals(folder)) {
+      throw refusal(folder, "holds only one group of the backups in " + storeOf(folder));
     }
   }
 
@@ -105,18 +63,10 @@ public final class FolderOwner {
     HistoryName owner = newest.history();
     HistoryName writer = HistoryName.of(lineage);
     if (isGivenBack(plan) && !plan.histories().isAssignedTo(writer)) {
-      throw unassigned(
-          plan.folder(),
-          writer,
-          "cannot be used to back up this sharded store: it was reassigned to an unsharded"
-              + " cluster");
+      throw unassigned(plan.folder(), writer, "was reassigned to another cluster");
     } else if (owner.equals(writer)) {
       if (!owner.isNone() && !areOfOneLog(newest.commit(), state)) {
-        throw refusal(
-            plan.folder(),
-            "cannot be used for new backups: its backups contain commits that this group"
-                + " has lost or never had. This happens when nodes are started from old copies of"
-                + " their data directories");
+        throw lostCommits(plan.folder(), newest.commit());
       }
     } else if (!owner.isNone()) {
       checkSuccessor(plan, owner, new Point(writer, state));
@@ -139,10 +89,21 @@ public final class FolderOwner {
         && writer.beginTs() <= owner.beginTs()
         && !plan.histories().isAssignedTo(writer)) {
       throw unassigned(
-          storeOf(plan.folder()),
-          writer,
-          takenOver(owner) + " (kv restore gives you that group's data)");
+          plan.folder(), writer, takenOver(owner) + " (kv restore gives you that group's data)");
     }
+  }
+
+  /** The refusal of a group that lacks a commit of its own history. */
+  public static InvalidArgumentException lostCommits(Path group, Commit kept) {
+    return new InvalidArgumentException(
+        group
+            + " holds commits that this store has lost or never had, up to "
+            + CommitTimes.time(kept.timestamp())
+            + ". This happens when nodes are started from old copies of their data directories."
+            + " Stop all nodes. Then put the newer directories back, or run kv restore "
+            + storeOf(group)
+            + " into an empty directory. To give those commits up instead, run kv recover, which"
+            + " begins a new history");
   }
 
   /* Empty if the folder has no owner. Throws if the owner does not share the writer's root. */
@@ -239,37 +200,22 @@ public final class FolderOwner {
 
   /** See {@link io.kvorum.raft.backup.BackupFolder#assign}. */
   static void assign(Path folder, UUID history, Ticker ticker) throws IOException {
-    Path store = storeOf(folder);
-    Path first = RestorePoint.ofFirst(store);
-    boolean isOfAll = folder.equals(first) || RestorePoint.areIn(folder);
-    Path group = isOfAll ? first : folder;
-    BackupStorage.of(group).create(LogFile.directory(group));
-    try (BackupStorage.Lock log = FolderLocks.await(LogFile.directory(group), ticker);
-        BackupStorage.Lock backups = FolderLocks.await(group, ticker)) {
-      RestorePlan plan = new RestorePlan(group);
-      if (isOfAll) {
-        assignAdditional(store, plan, history, ticker);
-      }
-      if (isOfAll && RestorePoints.hasEarlierBackups(store)) {
-        assignKind(store, plan, history, ticker);
-      }
-      Assignment.write(group, plan.histories().assignedTo(history));
+    Path store = folder.endsWith("first") ? storeOf(folder) : folder;
+    boolean hasPoints = RestorePoint.areIn(store);
+    if (!hasPoints || RestorePoints.isOfOldLayout(store)) {
+      assignGroup(store, history, ticker);
+    }
+    if (hasPoints) {
+      assignGroup(RestorePoint.ofFirst(store), history, ticker);
+      assignAdditional(store, new RestorePlan(RestorePoint.ofFirst(store)), history, ticker);
     }
   }
 
-  /* A copy may have turned the folder of an unsharded store into one of all groups. */
-  private static void assignKind(Path store, RestorePlan first, UUID history, Ticker ticker)
-      throws IOException {
-    BackupStorage.of(store).create(LogFile.directory(store));
-    try (BackupStorage.Lock log = FolderLocks.await(LogFile.directory(store), ticker);
-        BackupStorage.Lock backups = FolderLocks.await(store, ticker)) {
-      if (first.histories().last(history).isPresent()) {
-        RestorePoints.setAside(store, false);
-      } else if (RestorePoints.areSetAside(store)
-          || neverSharded(store).stream().anyMatch(each -> each.id().equals(history))) {
-        Assignment.write(store, new RestorePlan(store).histories().assignedTo(history));
-        RestorePoints.setAside(store, true);
-      }
+  private static void assignGroup(Path group, UUID history, Ticker ticker) throws IOException {
+    BackupStorage.of(group).create(LogFile.directory(group));
+    try (BackupStorage.Lock log = FolderLocks.await(LogFile.directory(group), ticker);
+        BackupStorage.Lock backups = FolderLocks.await(group, ticker)) {
+      Assignment.write(group, new RestorePlan(group).histories().assignedTo(history));
     }
   }
 
@@ -294,13 +240,13 @@ public final class FolderOwner {
       Path group = RestorePoint.of(store, name);
       Optional<HistoryName> own = new RestorePlan(group).keptBy(last.ts());
       if (own.isPresent()) {
-        assign(group, own.get().id(), ticker);
+        assignGroup(group, own.get().id(), ticker);
       }
     }
   }
 
-  private static InvalidArgumentException unassigned(
-      Path folder, HistoryName writer, String found) {
+  private static InvalidArgumentException unassigned(Path group, HistoryName writer, String found) {
+    Path folder = storeOf(group);
     return new InvalidArgumentException(
         folder
             + " "

@@ -126,6 +126,24 @@ public final class Folders {
     return BackupManifest.read(backup).check();
   }
 
+  /** See {@link Backup#lostKeys}. */
+  public static List<byte[]> lostKeys(Path source) {
+    if (!RestorePoint.areIn(source)) {
+      return BackupManifest.read(source).lostKeys();
+    }
+    try {
+      List<byte[]> keys = new ArrayList<>();
+      for (Path group : RestorePoint.newest(source, MvccStore.LATEST).timestamps(source).keySet()) {
+        new RestorePlan(group)
+            .base(MvccStore.LATEST, any -> {})
+            .ifPresent(newest -> keys.addAll(newest.lostKeys()));
+      }
+      return keys;
+    } catch (IOException e) {
+      throw unreadable(source, e);
+    }
+  }
+
   public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
     Preconditions.notNull(folder, "folder");
     checkLimits(keep, olderThan);

@@ -72,35 +72,9 @@ public final class Pruning {
    * deleted backups.
    */
   static List<Path> run(Path folder, int keep, long since, Ticker ticker) throws IOException {
-    if (holdsAll(folder)) {
-      return ofAllGroups(folder, keep, since, ticker);
-    }
-    List<Path> deleted = new ArrayList<>(ofGroup(folder, keep, since, ticker));
-    if (RestorePoints.areSetAside(folder)) {
-      deleted.addAll(deleteSetAside(folder, since, ticker));
-    }
-    return deleted;
-  }
-
-  /* The groups of a copy go once its last restore point is older than the oldest backup that
-   * stays. */
-  private static List<Path> deleteSetAside(Path folder, long since, Ticker ticker)
-      throws IOException {
-    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
-      long last = RestorePoints.newestTimestamp(folder);
-      List<BackupManifest> kept = new RestorePlan(folder).current();
-      List<Path> backups = new ArrayList<>();
-      if (RestorePoints.areSetAside(folder)
-          && last <= since
-          && !kept.isEmpty()
-          && last < kept.get(0).timestamp()) {
-        for (Path group : RestorePoints.folders(folder)) {
-          backups.addAll(BackupListing.backups(group));
-        }
-        RestorePoints.deleteSetAside(folder);
-      }
-      return backups;
-    }
+    return holdsAll(folder)
+        ? ofAllGroups(folder, keep, since, ticker)
+        : ofGroup(folder, keep, since, ticker);
   }
 
   /**
@@ -121,7 +95,8 @@ public final class Pruning {
     List<Path> deleted = new ArrayList<>();
     Map<Path, Long> oldest = new HashMap<>();
     for (Path group : RestorePoints.folders(folder)) {
-      deleted.addAll(ofGroup(group, keep, needed.getOrDefault(group, since), ticker));
+      deleted.addAll(
+          ofGroup(group, keep, Math.min(since, needed.getOrDefault(group, since)), ticker));
       new RestorePlan(group)
           .backups().stream()
               .mapToLong(BackupManifest::timestamp)
@@ -156,7 +131,7 @@ public final class Pruning {
     return true;
   }
 
-  /* The backups from the time before the store had routes. END goes first: it offers them. */
+  /* The backups of the old layout. END goes first: it offers them. */
   private static List<Path> deleteEarlier(Path folder, Ticker ticker) throws IOException {
     try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
       BackupStorage storage = BackupStorage.of(folder);

@@ -4,85 +4,30 @@ package io.kvorum.raft.internal.backup.format;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.MalformedCommandException;
 import io.kvorum.raft.internal.group.blob.BlobStore;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
-import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A backup as a stream: a snapshot stream of the store, preceded by the blobs that the store refers
- * to, if any. The parent package specifies the bytes.
+ * Reads a backup that a release up to 0.11 has written as a stream: a snapshot stream of the store,
+ * preceded by the blobs that the store refers to, if any. The parent package specifies the bytes.
  */
 public final class BackupStream {
-
-  private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
 
   private static final byte[] MAGIC = "KVPARTS1".getBytes(US_ASCII);
   private static final int BLOB = 1;
   private static final int END = 0;
 
   private BackupStream() {}
-
-  /**
-   * Writes a backup, and leaves the stream open.
-   *
-   * @param blobs gives the bytes of blobs until this call returns
-   */
-  public static void write(CheckpointableStore store, BackupBlobs.Source blobs, OutputStream out)
-      throws IOException {
-    // A blob that the snapshot refers to either existed before the snapshot, or was added meanwhile
-    // and still exists: a value stays for the retention, which is longer than this call takes.
-    Set<Blob> wanted = new LinkedHashSet<>();
-    long unused = BlobReads.visit(store, wanted::add);
-    try (MvccSnapshot snapshot = store.snapshot()) {
-      unused = BlobReads.visit(store, wanted::add);
-      if (!wanted.isEmpty()) {
-        Set<Blob> lost = write(wanted, blobs, new DataOutputStream(out));
-        if (!lost.isEmpty()) {
-          LOG.warn("the streamed backup {}", BackupBlobs.lacking(BlobReads.keys(store, lost)));
-        }
-      }
-      snapshot.writeTo(out);
-    }
-  }
-
-  /* Returns the blobs that no replica has. */
-  private static Set<Blob> write(Set<Blob> wanted, BackupBlobs.Source blobs, DataOutputStream out)
-      throws IOException {
-    out.write(MAGIC);
-    Set<Blob> lost = new HashSet<>();
-    for (Blob blob : wanted) {
-      Optional<byte[]> content = BackupBlobs.fetch(blob, blobs);
-      if (content.isEmpty()) {
-        lost.add(blob);
-      } else {
-        out.writeByte(BLOB);
-        out.write(blob.encode());
-        out.write(content.get());
-      }
-    }
-    out.writeByte(END);
-    out.flush();
-    return lost;
-  }
 
   /**
    * Reads a backup stream to its end.

@@ -25,7 +25,11 @@ public record NewestKept(Commit last, @Nullable UUID history) {
     } else if (BackupManifest.isBackup(source)) {
       return Optional.of(of(BackupManifest.read(source)));
     }
-    RestorePlan plan = new RestorePlan(source);
+    return of(new RestorePlan(source));
+  }
+
+  /** Empty if nothing is kept in the plan's folder. */
+  public static Optional<NewestKept> of(RestorePlan plan) throws IOException {
     return Stream.concat(
             plan.backups().stream().map(NewestKept::of),
             plan.keptRuns().stream().map(run -> of(run.end(), run.history())))

@@ -25,9 +25,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -224,6 +226,15 @@ public final class RestorePlan {
     return ts;
   }
 
+  /** Whether an entry replaces the catalog of routes. */
+  public static boolean changesRoutes(LogReplay.Entry entry) {
+    ByteString bytes = entry.command();
+    return bytes != null
+        && Commands.decode(bytes).requests().stream()
+            .map(request -> request instanceof Request.Once once ? once.request() : request)
+            .anyMatch(request -> request instanceof Request.Routes routes && !routes.placement());
+  }
+
   public LogListing files() throws IOException {
     if (files == null) {
       files = new LogListing(folder);
@@ -337,6 +348,7 @@ public final class RestorePlan {
     private final BackupManifest base;
     private final LogListing listed;
     private final LogFile.Visitor visitor;
+    private final NavigableSet<Long> routeChanges = new TreeSet<>();
     private LogPosition position;
     private long timestamp;
     private boolean isStopped;
@@ -395,6 +407,9 @@ public final class RestorePlan {
         position = entry.position();
         timestamp = timestampAfter(entry);
         lastRead = file.path();
+        if (changesRoutes(entry)) {
+          routeChanges.add(timestamp);
+        }
       }
       return !isStopped;
     }
@@ -428,6 +443,11 @@ public final class RestorePlan {
     /** The last entry that was taken. */
     public Commit end() {
       return new Commit(timestamp, position);
+    }
+
+    /** The estimated timestamps of the entries that have replaced the routes. */
+    public NavigableSet<Long> routeChanges() {
+      return routeChanges;
     }
 
     /** Whether the visitor has refused an entry. */

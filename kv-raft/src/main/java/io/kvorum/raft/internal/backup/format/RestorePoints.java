@@ -29,16 +29,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The restore points that a folder of all groups records. The parent package specifies the bytes.
@@ -51,7 +52,9 @@ public final class RestorePoints {
   private static final String NO_GROUPS = "-";
   private static final int STEP_BYTES = 4096;
   private static final Pattern LINE =
-      Pattern.compile("(\\S+ (\\d{1,18}) (\\d{1,18}) (\\S+) )(\\S+)");
+      Pattern.compile(
+          "(?<content>[^/ ]+(/(?<apart>[^/ ]+)/(?<behind>[^/ ]+))?"
+              + " (?<ts>\\d{1,18}) (?<first>\\d{1,18}) (?<groups>\\S+) )(?<crc>\\S+)");
 
   private final Path folder;
   private final List<RestorePoint> all = new ArrayList<>();
@@ -123,16 +126,18 @@ public final class RestorePoints {
     List<String> lines = text.substring(0, wholeBytes).lines().toList();
     for (int i = text.startsWith(HEAD) ? 1 : 0; i < lines.size(); i++) {
       Matcher line = LINE.matcher(lines.get(i));
-      if (line.matches() && line.group(5).equals(NoteFile.checksum(line.group(1)))) {
+      if (line.matches() && line.group("crc").equals(NoteFile.checksum(line.group("content")))) {
         RestorePoint point =
             new RestorePoint(
-                Long.parseLong(line.group(2)),
-                Long.parseLong(line.group(3)),
-                new TreeSet<>(
-                    line.group(4).equals(NO_GROUPS)
-                        ? List.of()
-                        : List.of(line.group(4).split(","))));
-        if (seen.add(point)) {
+                Long.parseLong(line.group("ts")),
+                Long.parseLong(line.group("first")),
+                names(line.group("groups")),
+                names(line.group("apart")),
+                names(line.group("behind")));
+        boolean isNew = seen.add(point);
+        if (!all.isEmpty() && all.getLast().ts() == point.ts()) {
+          all.set(all.size() - 1, point);
+        } else if (isNew) {
           if (mustRepeat) {
             damage.putIfAbsent(
                 all.size(), "the restore points before those in " + file + " are lost");
@@ -144,6 +149,14 @@ public final class RestorePoints {
         damage.putIfAbsent(all.size(), file + " was changed in line " + (i + 1));
       }
     }
+  }
+
+  private static Set<String> names(@Nullable String text) {
+    return text == null || text.equals(NO_GROUPS) ? Set.of() : Set.of(text.split(",", -1));
+  }
+
+  private static String text(Set<String> names) {
+    return names.isEmpty() ? NO_GROUPS : String.join(",", names);
   }
 
   public static Path file(Path folder) {
@@ -159,38 +172,42 @@ public final class RestorePoints {
     return note(folder).read(Newest::decode).stream().mapToLong(Newest::ts).max().orElse(0);
   }
 
-  private static NoteFile asideNote(Path folder) {
-    return new NoteFile(folder.resolve("UNSHARDED"), "kvorum-unsharded 1");
+  /** The newest sound restore point. */
+  public static Optional<RestorePoint> last(Path folder) throws IOException {
+    return RestorePoint.areIn(folder)
+        ? new RestorePoints(folder).all.stream().reduce((earlier, later) -> later)
+        : Optional.empty();
+  }
+
+  /** Whether a point is still the {@link #last} one, by the short note alone. */
+  public static boolean isNewest(Path folder, RestorePoint point) throws IOException {
+    try {
+      return newestTimestamp(folder) == point.ts();
+    } catch (StoreCorruptException e) {
+      return false;
+    }
+  }
+
+  /** Whether the newest state of a folder is in backups at its top. */
+  public static boolean isOfOldLayout(Path folder) throws IOException {
+    return hasEarlierBackups(folder) && (!RestorePoint.areIn(folder) || areSetAside(folder));
+  }
+
+  /** Where the newest state of a group is. */
+  public static Path current(Path folder, String group) throws IOException {
+    return group.equals(RestorePoint.FIRST) && isOfOldLayout(folder)
+        ? folder
+        : RestorePoint.of(folder, group);
   }
 
   /**
-   * Whether the folder was given back to a store of one group, and has got no restore point since.
+   * Whether a release up to 0.11 has given the folder back to the backups at its top, and the
+   * folder has got no restore point since.
    */
   public static boolean areSetAside(Path folder) throws IOException {
-    List<Long> noted = asideNote(folder).read(Long::valueOf);
+    List<Long> noted =
+        new NoteFile(folder.resolve("UNSHARDED"), "kvorum-unsharded 1").read(Long::valueOf);
     return !noted.isEmpty() && newestTimestamp(folder) <= noted.get(0);
-  }
-
-  /** Changes {@link #areSetAside}, durably on return. */
-  public static void setAside(Path folder, boolean isAside) throws IOException {
-    if (isAside != areSetAside(folder)) {
-      asideNote(folder)
-          .write(isAside ? List.of(Long.toString(newestTimestamp(folder))) : List.of());
-    }
-  }
-
-  /** Deletes restore points that are set aside, with their groups. The note goes last. */
-  public static void deleteSetAside(Path folder) throws IOException {
-    for (Path path :
-        List.of(
-            file(folder),
-            note(folder).path(),
-            pages(folder),
-            folder.resolve("groups"),
-            RestorePoint.ofFirst(folder),
-            asideNote(folder).path())) {
-      BackupStorage.of(folder).delete(path);
-    }
   }
 
   /** The folders of backups of the groups, as far as they are there. */
@@ -202,7 +219,7 @@ public final class RestorePoints {
         .toList();
   }
 
-  /** Whether a folder of all groups has backups from the time before its store had routes. */
+  /** Whether a folder has backups of the old layout, at its top. */
   public static boolean hasEarlierBackups(Path folder) throws IOException {
     return !BackupListing.backups(folder).isEmpty();
   }
@@ -216,11 +233,19 @@ public final class RestorePoints {
     return damage.values();
   }
 
-  /**
-   * The names of the groups without routes at the newest restore point, with commas between them.
-   */
+  /** The writer's groups that the newest restore point leaves out, with commas between them. */
   public String omitted() {
     return omitted;
+  }
+
+  /**
+   * The restore point that names the groups of a time. A first group without others needs no
+   * restore point before that time.
+   */
+  public RestorePoint at(long upTo) {
+    boolean isAlone =
+        !all.isEmpty() && all.getFirst().equals(RestorePoint.alone(all.getFirst().ts()));
+    return newest(isAlone ? Math.max(upTo, all.getFirst().ts()) : upTo);
   }
 
   /** See {@link RestorePoint#newest}. */
@@ -336,12 +361,15 @@ public final class RestorePoints {
   private static String line(RestorePoint point) {
     String content =
         CommitTimes.time(point.ts())
+            + (point.apart().isEmpty() && point.behind().isEmpty()
+                ? ""
+                : "/" + text(point.apart()) + "/" + text(point.behind()))
             + " "
             + point.ts()
             + " "
             + point.firstTs()
             + " "
-            + (point.groups().isEmpty() ? NO_GROUPS : String.join(",", point.groups()))
+            + text(point.groups())
             + " ";
     return content + NoteFile.checksum(content) + "\n";
   }

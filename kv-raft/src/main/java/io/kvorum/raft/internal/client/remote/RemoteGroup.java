@@ -582,7 +582,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** The checkpoints and the log of the group, for one backup. */
   public Archivable log() {
-    return new RemoteLog(context.id(), this::currentMember, lifecycle::isClosing, scheduler);
+    return new RemoteLog(
+        context.id(), this::currentMember, timestamps(), lifecycle::isClosing, scheduler);
   }
 
   /* A member that has just caught up with the group. */

@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.backup.LogSource;
+import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ArchiveProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.LoggedProto;
@@ -23,8 +24,10 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,7 @@ final class RemoteLog implements LogSource, Archivable {
 
   private final String node;
   private final Supplier<RemoteReplica> members;
+  private final TimestampSource timestamps;
   private final Cancellation closing;
   private final Scheduler scheduler;
   private volatile @Nullable RemoteReplica member;
@@ -52,15 +56,31 @@ final class RemoteLog implements LogSource, Archivable {
    * @param members finds a member that answers
    */
   RemoteLog(
-      String node, Supplier<RemoteReplica> members, Cancellation closing, Scheduler scheduler) {
+      String node,
+      Supplier<RemoteReplica> members,
+      TimestampSource timestamps,
+      Cancellation closing,
+      Scheduler scheduler) {
     this.node = node;
     this.members = members;
+    this.timestamps = timestamps;
     this.closing = closing;
     this.scheduler = scheduler;
   }
 
   @Override
-  public LogArchiver archive(Path folder, Duration every) {
+  public LogSource source() {
+    return this;
+  }
+
+  @Override
+  public CompletableFuture<Long> newest(Deadline deadline) {
+    return timestamps.newest(deadline);
+  }
+
+  /** Only a replica has a backup age. */
+  @Override
+  public LogArchiver archive(Path folder, Duration every, Consumer<Instant> whenKept) {
     return LogArchiver.ofRemote(node, this, folder, every, scheduler);
   }
 

@@ -3,8 +3,6 @@ package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
-import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FileProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
@@ -13,7 +11,6 @@ import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -75,16 +72,6 @@ public final class RemoteReplica {
   /** The replica's status facts, by name. */
   public Map<String, String> status() {
     return new LinkedHashMap<>(ask(CallProto.newBuilder().setReport(true)).getFactsMap());
-  }
-
-  /**
-   * Writes a full backup of all entries that the replica has applied into a folder of this host, as
-   * {@link io.kvorum.raft.KvNode#backup(Path)} does on the replica's own.
-   */
-  public Backup backup(Path folder) {
-    try (CheckpointExport.Source copy = checkpoint()) {
-      return Backups.write(copy, folder, () -> false, ticker);
-    }
   }
 
   /** A new checkpoint of the replica. */

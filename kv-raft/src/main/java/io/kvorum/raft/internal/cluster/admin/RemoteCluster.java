@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.admin;
 
+import io.kvorum.api.Cancellation;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ProcessName;
 import io.kvorum.api.internal.time.SkippedTime;
-import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.backup.ClusterGroups;
+import io.kvorum.raft.internal.backup.SingleBackup;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.WriteLimits;
@@ -40,7 +45,6 @@ import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -360,13 +364,33 @@ public final class RemoteCluster implements AutoCloseable {
     return router == routes().router() ? kv(null) : router.client(settings.timeout());
   }
 
-  /** As {@link io.kvorum.raft.KvGroups#backup}, into a folder of this host. */
-  public Instant backupAll(Path folder) {
-    return GroupsArchiver.once(
-        id,
-        new RemoteGroups(replica(null), first(), this::additional, settings.timeout()),
-        folder,
-        scheduler);
+  /** As {@link io.kvorum.raft.KvNode#backup}, into a folder of this host. */
+  public Backup backup(Path folder) {
+    return singleBackup(folder).take();
+  }
+
+  /** As {@link io.kvorum.raft.KvNode#backupWithoutMajority}, for the node that a command asks. */
+  public Backup backupWithoutMajority(Path folder) {
+    return singleBackup(folder).takeWithoutMajority(this::checkpoint);
+  }
+
+  private SingleBackup singleBackup(Path folder) {
+    ClusterGroups groups =
+        new RemoteGroups(
+            replica(null),
+            name -> name.equals(RestorePoint.FIRST) ? first() : additional(name),
+            settings.timeout());
+    return new SingleBackup(id, groups, folder, Cancellation.NEVER, scheduler);
+  }
+
+  private Optional<CheckpointExport.Source> checkpoint(String group) {
+    RemoteReplica replica;
+    try {
+      replica = replica(group.equals(RestorePoint.FIRST) ? null : group);
+    } catch (UnavailableException e) {
+      return Optional.empty(); // the backup names the group
+    }
+    return Optional.of(replica.checkpoint());
   }
 
   /**

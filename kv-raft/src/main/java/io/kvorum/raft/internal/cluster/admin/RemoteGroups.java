@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.cluster.admin;
 
 import io.kvorum.raft.internal.backup.Archivable;
-import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.ClusterGroups;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
@@ -14,46 +14,42 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** The groups of a running store, as seen by a backup of the kv command. One thread. */
-final class RemoteGroups implements GroupsArchiver.Groups {
+final class RemoteGroups implements ClusterGroups {
 
   private final RemoteReplica node;
-  private final Archivable first;
-  private final Function<String, RemoteGroup> additional;
+  private final Function<String, RemoteGroup> clients;
   private final Duration timeout;
   private final Map<String, Archivable> logs = new HashMap<>();
   private Set<String> hosted = Set.of();
 
   /**
-   * @param node finds the moments
-   * @param additional the client of an additional group
+   * @param node finds the groups and the moments
+   * @param clients the client of a group, also of {@link RestorePoint#FIRST}
    */
-  RemoteGroups(
-      RemoteReplica node,
-      RemoteGroup first,
-      Function<String, RemoteGroup> additional,
-      Duration timeout) {
+  RemoteGroups(RemoteReplica node, Function<String, RemoteGroup> clients, Duration timeout) {
     this.node = node;
-    this.first = first.log();
-    this.additional = additional;
+    this.clients = clients;
     this.timeout = timeout;
   }
 
   @Override
-  public Archivable first() {
-    return first;
+  public Census census() {
+    ResultProto response = ask(false);
+    return new Census(
+        named(response, "routes"::equals),
+        named(response, "apart"::equals),
+        Set.of(response.getText().split(",", -1)),
+        !response.getMore());
   }
 
   @Override
-  public Map<String, Archivable> sources() {
-    SortedSet<String> routed = routed(node.ask(CallProto.newBuilder().setMoment(false)));
-    logs.keySet().retainAll(routed);
-    routed.forEach(name -> logs.computeIfAbsent(name, missing -> additional.apply(name).log()));
-    return logs;
+  public Set<String> known() {
+    return hosted;
   }
 
   @Override
@@ -62,20 +58,36 @@ final class RemoteGroups implements GroupsArchiver.Groups {
   }
 
   @Override
+  public Archivable get(String name) {
+    return logs.computeIfAbsent(name, missing -> clients.apply(name).log());
+  }
+
+  @Override
   public Duration timeout() {
     return timeout;
   }
 
+  /** The node takes all groups that it finds. */
   @Override
-  public RestorePoint restorePoint(Deadline deadline) {
-    ResultProto response = node.ask(CallProto.newBuilder().setMoment(true));
-    hosted = response.getFactsMap().keySet();
-    return new RestorePoint(response.getTimestamp(), response.getOldest(), routed(response));
+  public RestorePoint restorePoint(Set<String> apart, Deadline deadline) {
+    ResultProto response = ask(true);
+    return new RestorePoint(
+        response.getTimestamp(),
+        response.getOldest(),
+        named(response, kind -> !kind.isEmpty()),
+        named(response, "apart"::equals),
+        Set.of());
   }
 
-  private static SortedSet<String> routed(ResultProto response) {
-    SortedSet<String> names = new TreeSet<>(response.getFactsMap().keySet());
-    names.removeIf(name -> response.getFactsOrThrow(name).isEmpty());
+  private ResultProto ask(boolean wantsMoment) {
+    ResultProto response = node.ask(CallProto.newBuilder().setMoment(wantsMoment));
+    hosted = response.getFactsMap().keySet();
+    return response;
+  }
+
+  private static Set<String> named(ResultProto response, Predicate<String> kind) {
+    Set<String> names = new TreeSet<>(response.getFactsMap().keySet());
+    names.removeIf(name -> !kind.test(response.getFactsOrThrow(name)));
     names.forEach(GroupFolder::checkName); // each becomes the name of a directory
     return names;
   }

@@ -16,7 +16,6 @@ import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;
-import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.NodeContext;
@@ -31,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -54,20 +52,17 @@ public final class NodeFindings {
   private final Replicas replicas;
   private final Sharding sharding;
   private final Supplier<Optional<FindingsProto.Backups>> backups;
-  private final Function<HostedReplica, Optional<BackupStatus>> groupBackups;
+
   private final SharedRun<FindingsProto> forOthers = new SharedRun<>(() -> find(leader -> false));
 
   /**
    * @param backups how this node's continuous backups do
-   * @param groupBackups likewise for the backups of an additional group alone
    */
   public NodeFindings(
       Replicas replicas,
       Sharding sharding,
       Backups ofFirst,
-      Supplier<Optional<BackupStatus>> backups,
-      Function<HostedReplica, Optional<BackupStatus>> groupBackups) {
-    this.groupBackups = groupBackups;
+      Supplier<Optional<BackupStatus>> backups) {
     this.context = replicas.first().context();
     this.replicas = replicas;
     this.sharding = sharding;
@@ -97,7 +92,6 @@ public final class NodeFindings {
     coldReads(running).ifPresent(found::add);
     certificate().ifPresent(found::add);
     lostReadLease(running).ifPresent(found::add);
-    replicas.additional().values().forEach(own -> failingBackups(own).ifPresent(found::add));
     running.forEach((name, replica) -> {
       found.addAll(hotKeys(name, replica));
       if (replica.leader().filter(standsInFor.or(context.id()::equals)).isPresent()) {
@@ -202,17 +196,6 @@ public final class NodeFindings {
                     + " the leader meanwhile. Check its pauses, disk and network, or turn its local"
                     + " reads off.",
                 context.id(), where(most.getKey()), Amounts.count(most.getValue())));
-  }
-
-  private Optional<Finding> failingBackups(HostedReplica group) {
-    return group
-        .running()
-        .flatMap(replica -> groupBackups.apply(group))
-        .flatMap(BackupStatus::problem)
-        .map(why ->
-            Topic.BACKUPS.finding(
-                "The backups of group %s fail on %s: %s. Check the folder or bucket.",
-                group.name(), context.id(), DiskError.reason(why)));
   }
 
   private Optional<Finding> certificate() {

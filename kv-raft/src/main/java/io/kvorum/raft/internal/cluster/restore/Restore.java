@@ -23,7 +23,9 @@ import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.backup.format.HistoryName;
 import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.format.Stage;
+import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
 import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,13 +50,82 @@ public final class Restore {
 
   private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
 
+  /**
+   * The first group of a store.
+   *
+   * @param point names the additional groups; null if the source has none
+   */
+  public record First(Commit last, @Nullable RestorePoint point) {}
+
+  /** How a restore treats the end of the archived commits, if that comes before the wanted time. */
+  private enum End {
+    /** It is an error: another group may have the rest of a transaction. */
+    REFUSED,
+    /** It is the wanted state, unless the folder knows of later commits. */
+    OF_ALL_COMMITS,
+    /** As {@link #OF_ALL_COMMITS}, or the start of a gap in a sound folder. */
+    OF_A_RUN
+  }
+
   private Restore() {}
+
+  /** Fills the store with the first group of any source. Otherwise as {@link #fill}. */
+  public static First fillFirst(
+      CheckpointableStore store, LocalBlobs blobs, Path source, long upTo, Path scratch)
+      throws IOException {
+    if (!RestorePoint.restoresAll(source, upTo)) {
+      return new First(fill(store, blobs, source, upTo, scratch), null);
+    }
+    RestorePoints points = new RestorePoints(source);
+    RestorePoint point = points.at(upTo);
+    Path first = RestorePoint.ofFirst(source);
+    if (!point.behind().isEmpty()) {
+      LOG.warn("the restored groups {} may lack acknowledged writes", point.behind());
+    }
+    if (!point.isInOneGroup()) {
+      Commit last = fillOneOfAll(store, blobs, first, point.firstTs(), scratch);
+      return new First(new Commit(point.ts(), last.position()), point);
+    }
+    Commit last = fromFolder(store, blobs, first, upTo, End.OF_ALL_COMMITS, scratch);
+    if (Sharding.hasRoutedGroups(store)) { // and they have no restore point yet
+      point = points.newest(upTo);
+      RestorePlan plan = new RestorePlan(first);
+      RestorePlan.Walk walk =
+          plan.walk(
+              plan.base(point.firstTs(), any -> {}).orElseThrow(() -> noBase(plan)),
+              (file, entry) -> true);
+      long alone = point.inOneGroupUntil(walk.routeChanges(), walk.end().timestamp());
+      last = fromFolder(store, blobs, first, alone, End.OF_A_RUN, scratch);
+    }
+    return new First(last, point);
+  }
+
+  /**
+   * Fills the store of an additional group of a restore point.
+   *
+   * @param source the folder of all groups
+   * @param upTo the wanted time, which a group without routes comes as close to as it can
+   */
+  public static Commit fillAdditional(
+      CheckpointableStore store,
+      LocalBlobs blobs,
+      Path source,
+      String group,
+      RestorePoint point,
+      long upTo,
+      Path scratch) {
+    Path own = RestorePoint.of(source, group);
+    if (point.apart().contains(group)) {
+      return fromFolder(store, blobs, own, upTo, End.OF_A_RUN, scratch);
+    }
+    return new Commit(point.ts(), fillOneOfAll(store, blobs, own, point.ts(), scratch).position());
+  }
 
   /**
    * Fills the store.
    *
    * @param blobs gets the bytes of large values that are kept beside the log
-   * @param source a folder of backups, one backup of it, or a file with a backup stream
+   * @param source a group's folder, one backup of it, or a file with a backup stream
    * @param upTo the last commit timestamp that is wanted; {@link MvccStore#LATEST} for everything.
    *     Only a folder has more than one moment
    * @param scratch a name for a folder on the store's disk, which is gone on return
@@ -72,7 +144,7 @@ public final class Restore {
               + " folder instead");
     }
     if (isFolder) {
-      fromFolder(store, blobs, source, upTo, false, scratch);
+      return fromFolder(store, blobs, source, upTo, End.OF_ALL_COMMITS, scratch);
     } else if (Files.isDirectory(source)) {
       BackupManifest backup = BackupManifest.read(source);
       try (Scratch copy = new Scratch(scratch)) {
@@ -95,8 +167,7 @@ public final class Restore {
    */
   public static Commit fillOneOfAll(
       CheckpointableStore store, LocalBlobs blobs, Path source, long moment, Path scratch) {
-    fromFolder(store, blobs, source, moment, true, scratch);
-    return new Commit(store.lastCommitTs(), store.appliedPosition());
+    return fromFolder(store, blobs, source, moment, End.REFUSED, scratch);
   }
 
   /**
@@ -139,29 +210,20 @@ public final class Restore {
     }
   }
 
-  private static void fromFolder(
-      CheckpointableStore store,
-      LocalBlobs blobs,
-      Path folder,
-      long upTo,
-      boolean isOfAll,
-      Path scratch) {
+  private static Commit fromFolder(
+      CheckpointableStore store, LocalBlobs blobs, Path folder, long upTo, End end, Path scratch) {
     try {
       Commit _ =
           Folders.despitePruning(
-              folder, () -> replay(store, blobs, folder, upTo, isOfAll, scratch), any -> true);
+              folder, () -> replay(store, blobs, folder, upTo, end, scratch), any -> true);
+      return new Commit(store.lastCommitTs(), store.appliedPosition());
     } catch (IOException e) {
       throw Folders.unreadable(folder, e);
     }
   }
 
   private static Commit replay(
-      CheckpointableStore store,
-      LocalBlobs blobs,
-      Path folder,
-      long upTo,
-      boolean isOfAll,
-      Path scratch)
+      CheckpointableStore store, LocalBlobs blobs, Path folder, long upTo, End end, Path scratch)
       throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     BackupManifest base;
@@ -176,8 +238,11 @@ public final class Restore {
     }
     if (!walk.isStopped() && store.lastCommitTs() != upTo) {
       Optional<String> missing =
-          isOfAll ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
-      if (missing.isPresent()) {
+          end == End.REFUSED ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
+      boolean isSound = walk.damage().isEmpty() && plan.damaged().isEmpty();
+      if (missing.isPresent() && end == End.OF_A_RUN && isSound && upTo != MvccStore.LATEST) {
+        LOG.warn("a restored group is behind: {}", missing.get());
+      } else if (missing.isPresent()) {
         throw refusal(plan, missing.get());
       }
     }

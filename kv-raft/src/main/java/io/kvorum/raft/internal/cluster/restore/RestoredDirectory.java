@@ -30,11 +30,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the data directory of a replica from a backup, before its first start. The directory is
@@ -70,8 +68,9 @@ public final class RestoredDirectory {
   public static Commit fill(GroupSettings settings, Path source, long upTo) {
     if (!settings.mayFound()) {
       throw new InvalidArgumentException(
-          "a backup can be restored only into a group of one replica: configure and start"
-              + " this replica alone, then let the others join it");
+          "a backup cannot be restored into a node with group(...). Stop the old cluster, and give"
+              + " this node and the others seeds(...) with the addresses of all nodes, and"
+              + " replicas(...). The seeds keep this node from writing beside the old cluster");
     }
     Path root = settings.dataDir().toAbsolutePath().normalize();
     return new RestoredDirectory(settings, root).fill(source, upTo);
@@ -131,24 +130,30 @@ public final class RestoredDirectory {
   }
 
   private Commit write(Path source, long upTo) throws IOException {
-    RestorePoint moment =
-        RestorePoint.restoresAll(source, upTo) ? RestorePoint.newest(source, upTo) : null;
-    StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
-    try (MvccStore local = settings.node().environment().store(root.resolve("local"), options)) {
+    try (MvccStore local = openStore(root.resolve("local"))) {
       var _ = local.lastCommitTs(); // it is there now, and empty
     }
     BlobStore blobs = BlobStore.open(root.resolve("parts"));
-    Commit last;
-    if (moment == null) {
-      last = writeGroup(blobs, source, upTo, null);
-    } else {
-      for (String name : moment.groups()) {
-        writeAdditional(name, blobs, RestorePoint.of(source, name), moment.ts());
-      }
-      Commit first =
-          writeGroup(blobs, RestorePoint.ofFirst(source), moment.firstTs(), moment.groups());
-      last = new Commit(moment.ts(), first.position());
+    Restore.First first;
+    try (CheckpointableStore store = openStore(root.resolve("store"))) {
+      first = Restore.fillFirst(store, blobs, source, upTo, root.resolve(SCRATCH));
+      RestorePoint moment = first.point();
+
+      HistoryFork.begin(
+          store,
+          root,
+          settings.cluster(),
+          moment == null || moment.isInOneGroup() ? store.lastCommitTs() : moment.firstTs(),
+          placeHere(store, moment == null ? Set.of() : moment.groups()),
+          settings.node().scheduler());
     }
+    RestorePoint point = first.point();
+    if (point != null) {
+      for (String name : point.groups()) {
+        writeAdditional(name, blobs, source, point, upTo);
+      }
+    }
+    Commit last = first.last();
     new Audit(settings.self().id(), settings.cluster(), settings.node().scheduler())
         .logFor(
             root,
@@ -160,42 +165,34 @@ public final class RestoredDirectory {
   }
 
   /* As a group that this node hosts alone, and starts with itself. */
-  private void writeAdditional(String name, BlobStore blobs, Path source, long upTo)
-      throws IOException {
+  private void writeAdditional(
+      String name, BlobStore blobs, Path source, RestorePoint point, long upTo) throws IOException {
     GroupFolder folder = GroupFolder.of(root, name);
     GroupSettings ofGroup =
         settings.ofGroup(name, folder.path(), List.of(settings.self()), List.of());
     DurableFiles.create(folder.path());
     try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
       lock.mark();
-      var _ =
-          new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, Set.of());
+      try (CheckpointableStore store = openStore(folder.path().resolve("store"))) {
+        Path scratch = folder.path().resolve(SCRATCH);
+        Commit last = Restore.fillAdditional(store, blobs, source, name, point, upTo, scratch);
+        HistoryFork.begin(
+            store,
+            folder.path(),
+            ofGroup.cluster(),
+            last.timestamp(),
+            List.of(),
+            settings.node().scheduler());
+      }
     }
     ReplicaIdentity.write(folder.path(), ofGroup);
     PeerAddress self = settings.self(); // the start puts in where it listens then
     folder.begin(self.id() + "=" + self.withPort(Math.max(1, self.port())).address());
   }
 
-  /* The additional groups that are restored with this one; null unless it is a restore point's. */
-  private Commit writeGroup(BlobStore blobs, Path source, long upTo, @Nullable Set<String> others)
-      throws IOException {
-    boolean isOfMany = others != null;
+  private CheckpointableStore openStore(Path directory) {
     StoreOptions options = settings.node().storeOptions().withFsmSyncMode(SyncMode.SYNC);
-    try (CheckpointableStore store =
-        settings.node().environment().store(root.resolve("store"), options)) {
-      Commit last =
-          isOfMany
-              ? Restore.fillOneOfAll(store, blobs, source, upTo, root.resolve(SCRATCH))
-              : Restore.fill(store, blobs, source, upTo, root.resolve(SCRATCH));
-      HistoryFork.begin(
-          store,
-          root,
-          settings.cluster(),
-          isOfMany ? upTo : last.timestamp(),
-          placeHere(store, Objects.requireNonNullElse(others, Set.of())),
-          settings.node().scheduler());
-      return last;
-    }
+    return settings.node().environment().store(directory, options);
   }
 
   /* The new cluster has other nodes. Its placement goes on with the groups that were restored. */

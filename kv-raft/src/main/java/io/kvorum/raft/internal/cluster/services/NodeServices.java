@@ -5,16 +5,19 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.Routes;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.backup.Backups;
-import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.backup.storage.BucketWaits;
+import io.kvorum.raft.internal.backup.ClusterGroups;
+import io.kvorum.raft.internal.backup.SingleBackup;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.remote.ClientContext;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
@@ -46,14 +49,16 @@ import io.kvorum.raft.internal.node.resources.ManualRemovals;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.PeerAddress;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -109,18 +114,13 @@ public final class NodeServices implements NodeExtension {
         new Reconciler(context, replicas, sharding, monitor, replicaCalls, leaderCalls);
     this.control = new PlacementControl(context, first, sharding, monitor);
     sharding.register();
-    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSharded);
+    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv());
     this.restore = new GroupRestore(replicas, sharding, control);
     this.diagnosis =
         new ClusterDiagnosis(
             first,
             this::poll,
-            new NodeFindings(
-                replicas,
-                sharding,
-                firstAdmin.backups(),
-                this::backupStatus,
-                group -> ReplicaAdmin.of(group).backups().status()));
+            new NodeFindings(replicas, sharding, firstAdmin.backups(), this::backupStatus));
     diagnosis.register(context.threads().background());
     RouteCalls.register(
         first.dispatcher(),
@@ -244,13 +244,23 @@ public final class NodeServices implements NodeExtension {
     sharding.retire(name, timeout);
   }
 
-  /** See {@link io.kvorum.raft.KvGroups#backup}. */
-  public Instant backup(Path folder) {
-    Preconditions.notNull(folder, "folder");
-    first.state().lifecycle().check();
-    return BucketWaits.until(
-        first.state().lifecycle()::isClosing,
-        () -> GroupsArchiver.once(context.id(), kept(folder), folder, context.scheduler()));
+  /** See {@link io.kvorum.raft.KvNode#backup}. */
+  public Backup backup(Path folder) {
+    return singleBackup(folder).take();
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#backupWithoutMajority}. */
+  public Backup backupWithoutMajority(Path folder) {
+    return singleBackup(folder)
+        .takeWithoutMajority(
+            name -> Optional.ofNullable(backups().get(name)).map(own -> own.source().open()));
+  }
+
+  private SingleBackup singleBackup(Path folder) {
+    Lifecycle lifecycle = first.state().lifecycle();
+    lifecycle.check();
+    return new SingleBackup(
+        context.id(), kept(), folder, lifecycle::isClosing, context.scheduler());
   }
 
   /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
@@ -262,7 +272,7 @@ public final class NodeServices implements NodeExtension {
         new BackupKeeper(
             context.id(),
             firstAdmin.backups(),
-            () -> kept(folder),
+            new KeeperHost(),
             folder,
             every,
             retention,
@@ -276,10 +286,17 @@ public final class NodeServices implements NodeExtension {
     return keeper;
   }
 
-  /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
+  /**
+   * See {@link io.kvorum.raft.KvNode#backupStatus}. Of several keepers, the one that does worst.
+   */
   public Optional<BackupStatus> backupStatus() {
-    return Backups.together(
-        keepers.stream().filter(keeper -> !keeper.isClosed()).map(BackupKeeper::status));
+    return keepers.stream()
+        .filter(keeper -> !keeper.isClosed())
+        .map(BackupKeeper::status)
+        .max(
+            Comparator.comparing((BackupStatus status) -> status.problem().isPresent())
+                .thenComparing(BackupStatus::isKeeper)
+                .thenComparing(status -> status.fullBackupAge().orElse(Duration.ZERO)));
   }
 
   /**
@@ -298,16 +315,22 @@ public final class NodeServices implements NodeExtension {
                 "the requested bucket is not this cluster's backup bucket; a node can read only the bucket that is configured for its cluster's backups"));
   }
 
-  /** The groups as a new backup into a folder sees them; null if another process writes it. */
-  public KeptGroups kept(@Nullable Path folder) {
+  /** The groups as a new backup sees them. */
+  public ClusterGroups kept() {
     return new KeptGroups(
-        firstAdmin.backups(),
-        name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
+        this::backups,
         replicas.additional().keySet(),
         sharding,
         monitor,
-        folder,
         context.settings().requestTimeout());
+  }
+
+  private Map<String, Backups> backups() {
+    Map<String, Backups> all = new TreeMap<>(Map.of(RestorePoint.FIRST, firstAdmin.backups()));
+    for (String name : replicas.additional().keySet()) {
+      answering(name).ifPresent(own -> all.put(name, ReplicaAdmin.of(own).backups()));
+    }
+    return all;
   }
 
   private MvccStore openSmall(Path folder) {
@@ -372,7 +395,7 @@ public final class NodeServices implements NodeExtension {
 
   @Override
   public Replica.Attachment attach(Replica replica) {
-    return replica == first ? firstAdmin : new ReplicaAdmin(replica, replica.kv(), () -> false);
+    return replica == first ? firstAdmin : new ReplicaAdmin(replica, replica.kv());
   }
 
   @Override
@@ -433,5 +456,27 @@ public final class NodeServices implements NodeExtension {
     keepers.forEach(ClusterBackup::close);
     sharding.close();
     reconciler.close();
+  }
+
+  private final class KeeperHost implements BackupKeeper.Host {
+    @Override
+    public Map<String, Backups> replicas() {
+      return backups();
+    }
+
+    @Override
+    public ClusterGroups groups() {
+      return kept();
+    }
+
+    @Override
+    public boolean hasRoutedGroups() {
+      return !sharding.knownGroups().isEmpty();
+    }
+
+    @Override
+    public void fail(StoreFailedException reason) {
+      first.state().fail(reason);
+    }
   }
 }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.cluster.services;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.client.group.Relocation;
@@ -17,7 +18,6 @@ import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.service.OperatorCalls;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
 
 /** The backups of one replica, and its answers to operators. Thread-safe. */
 public final class ReplicaAdmin implements Replica.Attachment {
@@ -32,9 +32,8 @@ public final class ReplicaAdmin implements Replica.Attachment {
    * Adds the handlers to a replica that has not started yet.
    *
    * @param kv the store that users see under the name of the group
-   * @param isSharded whether that store has keys in other groups
    */
-  public ReplicaAdmin(Replica replica, ReplicatedKv kv, BooleanSupplier isSharded) {
+  public ReplicaAdmin(Replica replica, ReplicatedKv kv) {
     NodeContext context = replica.context();
     ReplicaState state = replica.state();
     BackupSource source =
@@ -43,11 +42,12 @@ public final class ReplicaAdmin implements Replica.Attachment {
             replica.server(),
             state.store(),
             state.applied()::last,
-            () -> replica.health().hasAllData(),
+            () -> replica.health().isCurrent(),
+            deadline -> replica.readTimestamps().newest(deadline),
+            deadline -> replica.urgently(new Request.Clock(0), deadline),
             state.lifecycle()::isClosing,
             replica.blobs(),
             context.blobs().readers(),
-            isSharded,
             context.scheduler());
     this.kv = kv;
     this.backups =

@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
+import io.kvorum.raft.internal.backup.ClusterGroups;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
@@ -19,8 +20,8 @@ import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -43,9 +44,7 @@ final class RouteCalls {
         threads,
         call -> ResultProto.newBuilder().putAllFacts(status.get()));
     dispatcher.onCall(
-        KindCase.MOMENT,
-        threads,
-        call -> restorePoint(groups.kept(null), call.getMoment(), ticker));
+        KindCase.MOMENT, threads, call -> restorePoint(groups.kept(), call.getMoment(), ticker));
     dispatcher.onAuditedCall(
         KindCase.GROUP_STEP, threads, (call, origin) -> take(groups, call.getGroupStep(), origin));
     dispatcher.onAuditedCall(
@@ -129,16 +128,23 @@ final class RouteCalls {
   }
 
   private static ResultProto.Builder restorePoint(
-      KeptGroups groups, boolean isWanted, Ticker ticker) {
-    ResultProto.Builder result = ResultProto.newBuilder();
-    Collection<String> held = groups.names();
+      ClusterGroups groups, boolean isWanted, Ticker ticker) {
+    ClusterGroups.Census census = groups.census();
+    ResultProto.Builder result =
+        ResultProto.newBuilder()
+            .setMore(!census.isComplete())
+            .setText(String.join(",", census.omitted()));
+    Set<String> routed = census.routed();
+    Set<String> apart = census.apart();
     if (isWanted) {
-      RestorePoint point = groups.restorePoint(ticker.deadline(groups.timeout()));
+      RestorePoint point = groups.restorePoint(apart, ticker.deadline(groups.timeout()));
       result.setTimestamp(point.ts()).setOldest(point.firstTs());
-      held = point.groups();
+      routed = point.groups();
+      apart = point.apart();
     }
     groups.hosted().forEach(name -> result.putFacts(name, ""));
-    held.forEach(name -> result.putFacts(name, "routes"));
+    routed.forEach(name -> result.putFacts(name, "routes"));
+    apart.forEach(name -> result.putFacts(name, "apart"));
     return result;
   }
 

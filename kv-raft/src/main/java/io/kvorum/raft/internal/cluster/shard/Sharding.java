@@ -51,7 +51,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -271,6 +270,19 @@ public final class Sharding {
         .toList();
   }
 
+  /** Whether the routes in a store of the first group name additional groups. */
+  public static boolean hasRoutedGroups(StoreReader first) {
+    return StateReads.routes(first)
+        .map(stored -> RouteFormat.decode(stored.version(), stored.content()))
+        .filter(table -> !table.additionalGroups().isEmpty())
+        .isPresent();
+  }
+
+  /** The routes as far as this node has applied them. Asks no other node. */
+  public Optional<RouteTable> appliedRoutes() {
+    return catalog.load();
+  }
+
   /** Whether this node has seen any routes. Reads nothing. */
   public boolean knowsRoutes() {
     return catalog.knownVersion() != 0;
@@ -384,10 +396,17 @@ public final class Sharding {
           .awaitNewest(deadline)
           .map(RouteTable::version)
           .equals(before.map(RouteTable::version))) {
-        SortedSet<String> groups = new TreeSet<>(unrouted);
-        before.ifPresent(table -> groups.addAll(table.additionalGroups()));
+        List<String> routed = before.map(RouteTable::additionalGroups).orElse(List.of());
+        Set<String> groups = new TreeSet<>(unrouted);
+        groups.addAll(routed);
+        Set<String> apart = new TreeSet<>(unrouted);
+        routed.forEach(apart::remove);
         return new RestorePoint(
-            ts, before.filter(RouteTable::hasFirst).isPresent() ? ts : firstTs, groups);
+            ts,
+            before.filter(RouteTable::hasFirst).isPresent() ? ts : firstTs,
+            groups,
+            apart,
+            Set.of());
       }
       scheduler.pause(MOVING_NANOS, "while moving keys");
     }

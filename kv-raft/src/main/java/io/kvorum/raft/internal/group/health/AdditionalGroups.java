@@ -8,7 +8,7 @@ import java.util.Optional;
 public interface AdditionalGroups {
 
   /** Why the node has not caught up in all additional groups; empty if it has. */
-  Optional<String> behind(boolean onlyBegun);
+  Optional<String> behind();
 
   /** Adds the fields about the node and its replicas to a status. */
   void describe(NodeStatusProto.Builder status);

@@ -73,14 +73,14 @@ public final class Health {
   /** Whether calls should be sent to this replica now. */
   public HealthAnswer ready() {
     return obstacle()
-        .or(() -> groupsBehind(false))
+        .or(this::groupsBehind)
         .map(HealthAnswer::no)
         .orElseGet(() -> HealthAnswer.yes(role() + lowSpace() + caughtUp.losses()));
   }
 
-  /** As {@link #ready}, but a group that has not begun does not count: it has no data. */
-  public boolean hasAllData() {
-    return obstacle().or(() -> groupsBehind(true)).isEmpty();
+  /** As {@link #ready}, but the node's other groups do not count. */
+  public boolean isCurrent() {
+    return obstacle().isEmpty();
   }
 
   private Optional<String> obstacle() {
@@ -96,7 +96,7 @@ public final class Health {
   public PeerAnswer.NodeStatus nodeStatus() {
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
     additional.get().ifPresent(groups -> groups.describe(status));
-    groupsBehind(false).ifPresent(status::setGroupsBehind);
+    groupsBehind().ifPresent(status::setGroupsBehind);
     ended().or(this::cutOff).or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
     status
@@ -129,8 +129,8 @@ public final class Health {
     return live.isYes() ? Optional.empty() : Optional.of(live.reason());
   }
 
-  private Optional<String> groupsBehind(boolean onlyBegun) {
-    return additional.get().flatMap(groups -> groups.behind(onlyBegun));
+  private Optional<String> groupsBehind() {
+    return additional.get().flatMap(AdditionalGroups::behind);
   }
 
   private String lowSpace() {

@@ -605,9 +605,9 @@ public final class ReplicaIdentity implements AdmissionState {
               + known.replace(" ", ", ")
               + ", but is now configured with "
               + text(members).replace(" ", ", ")
-              + ". A restart cannot change the members of a group: start this replica as before,"
-              + " and start each new replica with seeds(\"host:port\") set to the address of a"
-              + " member. For a new cluster, give all replicas the same seeds and replicas(3)");
+              + ". A restart cannot change the members of a group. In place of group(...), give"
+              + " every replica seeds(...) with the addresses of all, and start the new ones on"
+              + " empty directories. After a restore or a recovery, stop the old cluster first");
     }
   }
 

@@ -69,7 +69,8 @@ public final class OperatorCalls implements AutoCloseable {
    */
   public void register(Dispatcher dispatcher, ReadCalls reads) {
     dispatcher.onCall(KindCase.REPORT, threads, call -> report());
-    dispatcher.onCall(KindCase.CHECKPOINT, (call, caller) -> run(() -> checkpoint(caller)));
+    dispatcher.onCall(
+        KindCase.CHECKPOINT, (call, caller) -> run(() -> copy(caller, backups::open)));
     dispatcher.onCall(
         KindCase.ARCHIVE,
         (call, caller) -> {
@@ -102,11 +103,6 @@ public final class OperatorCalls implements AutoCloseable {
     return report;
   }
 
-  private ResultProto.Builder checkpoint(Caller caller) {
-    backups.checkAlone();
-    return copy(caller, backups::open);
-  }
-
   private ResultProto.Builder copy(Caller caller, Supplier<CheckpointExport.Source> checkpoint) {
     long handle = copies.add(caller, () -> new HeldCopy(checkpoint.get()));
     byte[] manifest = copies.use(caller, handle, HeldCopy.class, copy -> copy.source().manifest());
@@ -128,7 +124,7 @@ public final class OperatorCalls implements AutoCloseable {
                   hold.reached(step.getReached().getSecond());
                   return ResultProto.newBuilder();
                 });
-        case COPY -> copy(caller, backups::newest);
+        case COPY -> copy(caller, backups::newestCheckpoint);
         case LOG_FROM -> log(step.getLogFrom());
         case BLOB ->
             ResultProto.newBuilder()

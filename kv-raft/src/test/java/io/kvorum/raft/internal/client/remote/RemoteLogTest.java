@@ -41,7 +41,13 @@ final class RemoteLogTest {
 
   @Test
   void aHoldThatRestsStaysWhereItIsUntilItIsClosed() {
-    RemoteLog log = new RemoteLog("n1", () -> replica, () -> false, clock.scheduler());
+    RemoteLog log =
+        new RemoteLog(
+            "n1",
+            () -> replica,
+            (keys, options, deadline) -> new CompletableFuture<>(),
+            () -> false,
+            clock.scheduler());
 
     try (LogSource.Hold hold = Objects.requireNonNull(log.hold())) {
       hold.reached(42);
