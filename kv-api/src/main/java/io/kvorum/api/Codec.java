@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.codec.DecimalCodec;
 import io.kvorum.api.internal.codec.OrderedCodec;
 import io.kvorum.api.internal.codec.RecordCodec;
 import java.math.BigDecimal;
@@ -98,10 +99,14 @@ public interface Codec<T> {
 
   /**
    * Returns a codec for decimal numbers, which sort in the order of {@link BigDecimal#compareTo}.
-   * The scale is not stored: 1.5 and 1.50 are the same key, which decodes as 1.5.
+   * As keys, 1.5 and 1.50 are the same, and decode as 1.5.
+   *
+   * <p>As the value of a map, a number keeps its scale from feature level 6 on, also within {@link
+   * #ofRecord} and {@link #as}. A condition such as {@link KvMap#replace} ignores the scale. A
+   * direct call of {@link #encode} gives the bytes of a key; {@link #decode} reads both forms.
    */
   static Codec<BigDecimal> decimal() {
-    return DecimalCodec.INSTANCE;
+    return DecimalCodec.PLAIN;
   }
 
   /**
@@ -110,9 +115,10 @@ public interface Codec<T> {
    * BigDecimal}, UUID, Instant, LocalDate, Duration, an enum, or another such record. {@link
    * KvListing#under} selects keys by their leading components.
    *
-   * <p>Neither names nor types are stored. You may rename components, but must not add, remove or
-   * reorder them: old bytes are then refused, or misread if they are valid for the new record too.
-   * For values whose class may change, use a format with field names.
+   * <p>The bytes hold neither names nor types. You may rename components, but must not add, remove
+   * or reorder them. A map remembers the names with which it was written, and refuses a record that
+   * has one of them at another place. For values whose class may change, use a format with field
+   * names.
    *
    * <p>An enum is stored and sorted by the name of its constant. A component may be null. Such a
    * key sorts just after the key that has the lowest value of the type in its place. In the bound
@@ -134,7 +140,6 @@ public interface Codec<T> {
       Function<? super T, ? extends U> from, Function<? super U, ? extends T> to) {
     Preconditions.notNull(from, "from");
     Preconditions.notNull(to, "to");
-    return new FunctionCodec<>(
-        value -> encode(to.apply(value)), bytes -> from.apply(decode(bytes)));
+    return new AdaptedCodec<>(this, from, to);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.Owners.Use;
 import java.nio.ByteBuffer;
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
@@ -51,7 +52,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public boolean isEmpty() {
-    return map.kv().scan(map.format().range(), 1).isEmpty();
+    return map.admitted(Use.LIST).scan(map.format().range(), 1).isEmpty();
   }
 
   @Override
@@ -77,7 +78,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   private byte @Nullable [] encodeOrNull(@Nullable Object value) {
     try {
-      return value == null ? null : map.format().value(asValue(value));
+      return value == null ? null : map.format().valueWithoutScale(asValue(value));
     } catch (ClassCastException | IllegalArgumentException notAValue) {
       return null;
     }
@@ -331,7 +332,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
               .collect(Collectors.toSet());
       return entry -> {
         byte[] known =
-            map.format().comparison().normalized(entry.stored().key(), entry.stored().value());
+            map.format().comparison().withoutScale(entry.stored().key(), entry.stored().value());
         return encoded.contains(ByteBuffer.wrap(known))
             || (values.contains(entry.getValue())
                 && values.stream().anyMatch(value -> hasValue(value).test(entry)));

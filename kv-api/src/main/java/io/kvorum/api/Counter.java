@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.KeyOwner;
+import io.kvorum.api.internal.Owners.Use;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.AsyncCall;
 import io.kvorum.api.internal.call.Preconditions;
@@ -27,15 +29,21 @@ public final class Counter {
   private final ReplicatedKv kv;
   private final String name;
   private final byte[] key;
+  private final Ownership ownership;
   private final @Nullable Duration window;
 
-  Counter(ReplicatedKv kv, String name, @Nullable Duration window) {
-    Preconditions.notNull(name, "name");
+  private Counter(ReplicatedKv kv, String name, Ownership ownership, @Nullable Duration window) {
     this.kv = kv;
+    this.ownership = ownership;
     this.name = name;
     this.key = Codec.utf8().encode(name);
     this.window = window;
     var _ = adding(0); // refuses a bad name or window now
+  }
+
+  static Counter of(ReplicatedKv kv, KeyOwner.Kind kind, String name) {
+    Preconditions.notNull(name, "name");
+    return new Counter(kv, name, Ownership.of(kv, new KeyOwner(kind, name)), null);
   }
 
   /** Adds one; returns the new number. */
@@ -45,7 +53,7 @@ public final class Counter {
 
   /** Adds a number, which may be negative; returns the new number. */
   public long add(long delta) {
-    return kv.update(adding(delta)).numbers().get(0);
+    return ownership.admit(kv, Use.WRITE).update(adding(delta)).numbers().get(0);
   }
 
   /** Adds at once, also inside the body of a transaction. */
@@ -55,13 +63,14 @@ public final class Counter {
 
   /** This counter, with one deadline from now for all its calls. */
   Counter withOneDeadline() {
-    return new Counter(kv.withOneDeadline(), name, window);
+    return new Counter(kv.withOneDeadline(), name, ownership, window);
   }
 
   /** See {@link #add(long)}. */
   public CompletableFuture<Long> addAsync(long delta) {
     return AsyncCall.extend(
-        kv.updateAsync(adding(delta)), call -> call.thenApply(result -> result.numbers().get(0)));
+        ownership.admitAsync(kv, Use.WRITE, store -> store.updateAsync(adding(delta))),
+        call -> call.thenApply(result -> result.numbers().get(0)));
   }
 
   /**
@@ -73,6 +82,7 @@ public final class Counter {
    */
   public void add(Transaction transaction, long delta) {
     GuardedKv.checkOwns(kv, transaction, () -> name);
+    ownership.check(kv, Use.WRITE);
     GuardedKv.checkGuards(kv, transaction);
     var _ = transaction.update(adding(delta));
   }
@@ -115,7 +125,7 @@ public final class Counter {
 
   /** Deletes the key, so that the counter begins at 0 again. */
   public Commit reset() {
-    return kv.delete(key);
+    return ownership.admit(kv, Use.LIST).delete(key);
   }
 
   /**
@@ -126,7 +136,7 @@ public final class Counter {
    */
   public Counter withWindow(Duration window) {
     Preconditions.notNull(window, "window");
-    return new Counter(kv, name, window);
+    return new Counter(kv, name, ownership, window);
   }
 
   private Update adding(long delta) {

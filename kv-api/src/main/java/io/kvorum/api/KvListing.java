@@ -4,6 +4,7 @@ package io.kvorum.api;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.ListingIndex;
+import io.kvorum.api.internal.Owners.Use;
 import io.kvorum.api.internal.PageLimit;
 import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.StoreInternals;
@@ -40,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * reads.
  *
  * <p><b>The order of calls.</b> Select with {@link #under} and {@link #underAny}, bound with {@link
- * #from} and {@link #to}, and call {@link #skip} last. {@link #reverse} and {@link #filter} may
- * stand anywhere before {@code skip}; {@link #map}, {@link #with} and {@link #in} anywhere at all.
- * A call out of this order throws {@link InvalidArgumentException}.
+ * #startingWith}, {@link #from} and {@link #to}, and call {@link #skip} last. {@link #reverse} and
+ * {@link #filter} may stand anywhere before {@code skip}; {@link #map}, {@link #with} and {@link
+ * #in} anywhere at all. A call out of this order throws {@link InvalidArgumentException}.
  *
  * <pre>{@code
  * // record OrderKey(String customer, LocalDate day, long id) {}
@@ -76,22 +77,24 @@ public final class KvListing<T> {
   }
 
   static KvListing<KeyValue> of(ReplicatedKv kv, MapFormat<?, ?> format, KeyRange range) {
-    return of(kv, KeySelection.of(format.keys(), range));
+    return of(kv, format.ownership(), KeySelection.of(format.keys(), range));
   }
 
-  static KvListing<KeyValue> of(ReplicatedKv kv, KeySelection keys) {
+  static KvListing<KeyValue> of(ReplicatedKv kv, Ownership ownership, KeySelection keys) {
     RangeReader reader = new RangeReader.OfStore(kv, ReadOnlyKv.optionsOf(kv, DefaultRead.OPTIONS));
-    return new KvListing<>(kv, new MapOwner(kv), keys, false, reader, ItemPipeline.ENTRIES);
+    return new KvListing<>(
+        kv, new MapOwner(kv, ownership), keys, false, reader, ItemPipeline.ENTRIES);
   }
 
   /**
    * Restricts the listing to the {@linkplain Codec#ofRecord record keys} whose leading components
    * have exactly these values. A second call names the components that follow. For keys of {@link
-   * Codec#utf8} or {@link Codec#bytes}, the single argument is a prefix of the key, such as {@code
-   * "ann/"}.
+   * Codec#utf8} or {@link Codec#bytes}, the single argument is a prefix of the key that ends with a
+   * separator, such as {@code "ann/"}.
    *
    * @throws InvalidArgumentException if the components do not fit the key, or the call comes after
-   *     {@link #from} or {@link #to}
+   *     a bound. Also for a prefix that ends with a letter or a digit, because "ann" would select
+   *     "anna" too; if you want that, call {@link #startingWith(String)}
    */
   public KvListing<T> under(@Nullable Object... components) {
     checkNotGrouped("under");
@@ -102,9 +105,9 @@ public final class KvListing<T> {
    * As {@link #under} for each of these values of the next component. The results are merged in the
    * order of the components that follow, and then of their keys; later calls name those components.
    * A row that several values select appears once. No values select nothing. For keys of {@link
-   * Codec#utf8} or {@link Codec#bytes}, each value is a prefix: "1" also selects "10". With such
-   * keys, no further {@code under} or {@code underAny} can follow, and a text in {@link #from} or
-   * {@link #to} that lies under none of the prefixes bounds the keys themselves.
+   * Codec#utf8} or {@link Codec#bytes}, each value is a prefix that ends with a separator. With
+   * such keys, no further {@code under} or {@code underAny} can follow, and a text in {@link #from}
+   * or {@link #to} that lies under none of the prefixes bounds the keys themselves.
    *
    * <p>A page costs one seek for each value. The values may change between pages.
    *
@@ -115,6 +118,27 @@ public final class KvListing<T> {
   public KvListing<T> underAny(Collection<? extends @Nullable Object> values) {
     checkNotGrouped("underAny");
     return over("underAny", keys.underAny(values));
+  }
+
+  /**
+   * Restricts the listing to the texts that begin with these characters: "ann" selects "ann" and
+   * "anna". The text is the whole key of {@link Codec#utf8}, or else the next component of the
+   * record key or index. This is a bound, so {@link #under} cannot follow it.
+   *
+   * @throws InvalidArgumentException if that key or component is no text
+   * @since 0.12
+   */
+  public KvListing<T> startingWith(String beginning) {
+    return over("startingWith", keys.startingWith(beginning));
+  }
+
+  /**
+   * As {@link #startingWith(String)}, for a key or component of bytes.
+   *
+   * @since 0.12
+   */
+  public KvListing<T> startingWith(byte[] beginning) {
+    return over("startingWith", keys.startingWith(beginning));
   }
 
   /**
@@ -447,7 +471,20 @@ public final class KvListing<T> {
   }
 
   /** The owner of entries on which nothing depends. */
-  private record MapOwner(ReplicatedKv store) implements ListingOwner {
+  private record MapOwner(ReplicatedKv store, Ownership ownership) implements ListingOwner {
+    @Override
+    public RangeReader checked(RangeReader reader) {
+      ReadOptions options =
+          reader instanceof RangeReader.OfStore of ? of.options() : DefaultRead.OPTIONS;
+      var _ = ownership.admit(store, Use.LIST, options);
+      return reader;
+    }
+
+    @Override
+    public void checkRemovable() {
+      ownership.checkRemovable(store);
+    }
+
     @Override
     public List<byte[]> remove(Transaction tx, byte[] key) {
       GuardedKv.checkGuards(store, tx);

@@ -2,7 +2,7 @@
 package io.kvorum.api;
 
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.MapPrefixes;
+import io.kvorum.api.internal.Owners.Use;
 import io.kvorum.api.internal.ReadOnlyKv;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.call.AsyncCall;
@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An edit of a JSON value keeps the stored members that the codec skips, such as the fields of a
  * newer version. Edits are the calls that read a value and write it again; {@code put} is none. An
- * edit throws {@link CodecException} if it changes a list element that has such members.
+ * edit throws {@link CodecException} if it changes a list element that has such members, unless
+ * they are null.
+ *
+ * <p>The first write enters the map in the store's register of owners, which takes one more log
+ * entry. A call that would touch the keys of another owner throws {@link InvalidArgumentException};
+ * see {@link ReplicatedKv#map}.
  *
  * <p>A value is never null. If bytes in the store cannot be decoded, the call ends with {@link
  * CodecException}, which names the key. In a listing, only the {@link KvEntry} in question throws
@@ -105,6 +111,7 @@ public final class KvMap<K, V> {
     KvMirror<K, V> mirror = new KvMirror<>(this, limit);
     try {
       mirror.await(0, timeout);
+      format.ownership().check(kv, Use.LIST); // only now, since the store may have been starting
       return mirror;
     } catch (RuntimeException e) {
       mirror.close();
@@ -125,12 +132,22 @@ public final class KvMap<K, V> {
   public BackgroundTask feed(FeedHandler<K, V> handler) {
     Preconditions.notNull(handler, "handler");
     ReadOnlyKv.refuse(kv);
-    return RetryLoop.start("kvorum-feed-" + prefix(), kv(), new MapFeed<>(kv(), format, handler));
+    MapFeed<K, V> feed = new MapFeed<>(kv(), format, handler);
+    return RetryLoop.start(
+        "kvorum-feed-" + prefix(),
+        kv(),
+        loop -> {
+          format.ownership().check(kv, Use.LIST);
+          feed.run(loop);
+        });
   }
 
-  /** The entry in its encoded form. Leases call this, see {@code MapEntryBytes}. */
+  /** The entry in its encoded form, to be written. Leases call this, see {@code MapEntryBytes}. */
   KeyValue bytes(K key, V value) {
-    return new KeyValue(format.key(key), format.value(value).clone());
+    byte[] stored = format.key(key);
+    Supplier<byte[]> encoded = format.copyOnceAdmitted(value);
+    format.ownership().check(kv, Use.WRITE);
+    return new KeyValue(stored, encoded.get());
   }
 
   /** All guards of this map combined into one guard; null if it has none. Leases call this, too. */
@@ -146,6 +163,20 @@ public final class KvMap<K, V> {
   /** The store, for reading. */
   ReplicatedKv kv() {
     return GuardedKv.unguarded(kv);
+  }
+
+  /** The store, for one call that the register of owners has admitted. */
+  ReplicatedKv admitted(Use use) {
+    return format.ownership().admit(kv, use);
+  }
+
+  private ReplicatedKv reading(ReadOptions options) {
+    return format.ownership().admit(kv, Use.GET, Preconditions.notNull(options, "options"));
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> admittedAsync(
+      Use use, Function<ReplicatedKv, CompletableFuture<T>> call) {
+    return format.ownership().admitAsync(kv, use, call);
   }
 
   MapFormat<K, V> format() {
@@ -172,7 +203,7 @@ public final class KvMap<K, V> {
   /** Returns the value that a read with these options sees, or null if there is none. */
   public @Nullable V get(K key, ReadOptions options) {
     byte[] stored = format.key(key);
-    byte[] found = kv.get(stored, options);
+    byte[] found = reading(options).get(stored, options);
     return found == null ? null : LastRead.decode(format, stored, found);
   }
 
@@ -184,7 +215,8 @@ public final class KvMap<K, V> {
 
   /** Returns whether the key has a value. */
   public boolean containsKey(K key) {
-    return kv.exists(format.key(key));
+    byte[] stored = format.key(key);
+    return admitted(Use.GET).exists(stored);
   }
 
   /**
@@ -192,19 +224,19 @@ public final class KvMap<K, V> {
    * left out.
    */
   public Map<K, V> getAll(Collection<? extends K> keys) {
-    return format.getAll(keys, kv::getAll);
+    return format.getAll(keys, stored -> admitted(Use.GET).getAll(stored));
   }
 
   /** As {@link #getAll(Collection)}, from the state that a read with these options sees. */
   public Map<K, V> getAll(Collection<? extends K> keys, ReadOptions options) {
-    return format.getAll(keys, stored -> kv.getAll(stored, options));
+    return format.getAll(keys, stored -> reading(options).getAll(stored, options));
   }
 
   /**
    * Returns the newest entry of the key with its version, linearizable, or null if there is none.
    */
   public @Nullable KvEntry<K, V> getEntry(K key) {
-    return format.getEntry(key, kv::getAll);
+    return format.getEntry(key, stored -> admitted(Use.GET).getAll(stored));
   }
 
   /** Returns all entries, as a listing to narrow down and read. */
@@ -227,7 +259,8 @@ public final class KvMap<K, V> {
    */
   public KvListing<KvEntry<K, V>> entriesBy(ListingIndex index) {
     Preconditions.notNull(index, "index");
-    return KvListing.of(kv, KeySelection.of(format.keys(), index)).map(format::toEntry);
+    return KvListing.of(kv, format.ownership(), KeySelection.of(format.keys(), index))
+        .map(format::toEntry);
   }
 
   private KvListing<KeyValue> stored(KeyRange range) {
@@ -236,12 +269,16 @@ public final class KvMap<K, V> {
 
   /** Writes a value. */
   public Commit put(K key, V value) {
-    return kv.put(format.key(key), format.value(value));
+    byte[] stored = format.key(key);
+    Supplier<byte[]> encoded = format.valueOnceAdmitted(value);
+    return admitted(Use.WRITE).put(stored, encoded.get());
   }
 
   /** Writes a value that expires {@code timeToLive} after its commit. */
   public Commit put(K key, V value, Duration timeToLive) {
-    return kv.put(format.key(key), format.value(value), timeToLive);
+    byte[] stored = format.key(key);
+    Supplier<byte[]> encoded = format.valueOnceAdmitted(value);
+    return admitted(Use.WRITE).put(stored, encoded.get(), timeToLive);
   }
 
   /**
@@ -251,19 +288,20 @@ public final class KvMap<K, V> {
   public Commit putAll(Map<? extends K, ? extends V> entries) {
     Preconditions.notNull(entries, "entries");
     ReadOnlyKv.refuse(kv);
+    if (entries.isEmpty()) {
+      long newest = kv.readTimestamp(format.range(), ReadOptions.linearizable());
+      return new Commit(newest, LogPosition.NONE);
+    }
+    ReplicatedKv store = admitted(Use.WRITE);
     List<Mutation> mutations = new ArrayList<>(entries.size());
     entries.forEach(
         (key, value) -> mutations.add(new Mutation.Put(format.key(key), format.value(value), 0)));
-    return mutations.isEmpty()
-        ? new Commit(kv.readTimestamp(format.range(), ReadOptions.linearizable()), LogPosition.NONE)
-        : kv.write(mutations);
+    return store.write(mutations);
   }
 
   /** Writes a value if the key has none; returns the existing value, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
-    Update put = Update.putIfAbsent(format.key(key), format.value(value));
-    return orByReading(
-        call -> present(put, call.kv.update(put)), map -> map.putIfAbsent(key, value));
+    return putIfAbsent(inserting(key, value), map -> map.putIfAbsent(key, value));
   }
 
   /**
@@ -271,10 +309,26 @@ public final class KvMap<K, V> {
    * commit.
    */
   public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
-    Update put =
-        Update.putIfAbsent(format.key(key), format.value(value)).withTimeToLive(timeToLive);
+    Supplier<Update> put = inserting(key, value);
+    return putIfAbsent(
+        () -> put.get().withTimeToLive(timeToLive), map -> map.putIfAbsent(key, value, timeToLive));
+  }
+
+  private Supplier<Update> inserting(K key, V value) {
+    byte[] stored = format.key(key);
+    Supplier<byte[]> encoded = format.copyOnceAdmitted(value);
+    return () -> Update.putIfAbsent(stored, encoded.get());
+  }
+
+  private @Nullable V putIfAbsent(
+      Supplier<Update> inserting, Function<TransactionMap<K, V>, @Nullable V> body) {
     return orByReading(
-        call -> present(put, call.kv.update(put)), map -> map.putIfAbsent(key, value, timeToLive));
+        call -> {
+          ReplicatedKv store = call.admitted(Use.WRITE);
+          Update put = inserting.get();
+          return present(put, store.update(put));
+        },
+        body);
   }
 
   private @Nullable V present(Update put, UpdateResult result) {
@@ -291,7 +345,10 @@ public final class KvMap<K, V> {
    */
   public boolean replace(K key, V expected, V value) {
     return compare(
-        replacing(key, expected, value), expected, map -> map.replace(key, expected, value));
+        Use.WRITE,
+        replacing(key, expected, value),
+        expected,
+        map -> map.replace(key, expected, value));
   }
 
   /**
@@ -299,15 +356,20 @@ public final class KvMap<K, V> {
    * commit.
    */
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
+    Supplier<Update> replacing = replacing(key, expected, value);
     return compare(
-        replacing(key, expected, value).withTimeToLive(timeToLive),
+        Use.WRITE,
+        () -> replacing.get().withTimeToLive(timeToLive),
         expected,
         map -> map.replace(key, expected, value, timeToLive));
   }
 
-  private Update replacing(K key, V expected, V value) {
+  private Supplier<Update> replacing(K key, V expected, V value) {
     Preconditions.notNull(expected, "expected");
-    return Update.compareAndSet(format.key(key), format.value(expected), format.value(value));
+    byte[] stored = format.key(key);
+    Supplier<byte[]> before = format.copyOnceAdmitted(expected);
+    Supplier<byte[]> after = format.copyOnceAdmitted(value);
+    return () -> Update.compareAndSet(stored, before.get(), after.get());
   }
 
   /*
@@ -315,10 +377,15 @@ public final class KvMap<K, V> {
    * compares the values.
    */
   private boolean compare(
-      Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
+      Use use,
+      Supplier<Update> change,
+      V expected,
+      Function<TransactionMap<K, V>, Boolean> byValue) {
     Function<KvMap<K, V>, Boolean> inTheLog =
         call -> {
-          UpdateResult result = call.kv.update(update);
+          ReplicatedKv store = call.admitted(use);
+          Update update = change.get();
+          UpdateResult result = store.update(update);
           return result.isApplied()
               || (format.comparison().expecting(update.key(), expected).test(result.found())
                   && call.transact(byValue));
@@ -343,7 +410,7 @@ public final class KvMap<K, V> {
 
   /** Removes the value, if there is one. */
   public Commit remove(K key) {
-    return kv.delete(format.key(key));
+    return removeStored(format.key(key));
   }
 
   /**
@@ -352,10 +419,8 @@ public final class KvMap<K, V> {
    */
   public boolean remove(K key, V expected) {
     Preconditions.notNull(expected, "expected");
-    return compare(
-        Update.compareAndDelete(format.key(key), format.value(expected)),
-        expected,
-        map -> map.remove(key, expected));
+    Update delete = Update.compareAndDelete(format.key(key), format.value(expected));
+    return compare(Use.LIST, () -> delete, expected, map -> map.remove(key, expected));
   }
 
   /**
@@ -376,24 +441,27 @@ public final class KvMap<K, V> {
   /** Removes an entry that still has the bytes that were read, whatever became of its objects. */
   boolean removeIfUnchanged(KvEntry<K, V> entry) {
     Update delete = Update.compareAndDelete(entry.stored().key(), entry.stored().value());
-    return orByReading(call -> call.kv.update(delete).isApplied(), map -> map.update(delete));
+    return orByReading(
+        call -> call.admitted(Use.LIST).update(delete).isApplied(), map -> map.update(delete));
   }
 
   Commit removeStored(byte[] key) {
-    return kv.delete(key);
+    return admitted(Use.LIST).delete(key);
   }
 
   /**
    * Removes all entries, as one commit if they are in one group. If the prefix could be the
    * beginning of a table's name, such as "user", the call first reads all keys.
    *
-   * @throws InvalidArgumentException if a table, a queue, or another map of this node or client
-   *     lies within the prefix. {@link KvListing#removeAll} of a whole map without a filter is
-   *     refused likewise
+   * @throws InvalidArgumentException if another map, a table, a queue, a counter, a sequence or a
+   *     prefix of Kvorum lies within the prefix. A map of {@link Codec#int64} values resets its
+   *     counters instead. {@link KvListing#removeAll} of a whole map without a filter is refused
+   *     likewise
    */
   public Commit clear() {
     ReadOnlyKv.refuse(kv);
-    MapPrefixes.checkRemovable(kv, format.prefix());
+    format.ownership().checkRemovable(kv);
+    format.ownership().check(kv, Use.LIST);
     return kv.deletePrefix(format.prefix());
   }
 
@@ -412,6 +480,7 @@ public final class KvMap<K, V> {
    */
   public long rewriteAll() {
     ReadOnlyKv.refuse(kv);
+    format.ownership().check(kv, Use.WRITE);
     return new MapRewrite<>(kv, format).run();
   }
 
@@ -460,7 +529,8 @@ public final class KvMap<K, V> {
 
   /** Returns the time at which the value expires; empty if there is none, or it never expires. */
   public Optional<Instant> expiryOf(K key) {
-    return kv.expiryOf(format.key(key));
+    byte[] stored = format.key(key);
+    return admitted(Use.GET).expiryOf(stored);
   }
 
   /**
@@ -468,7 +538,8 @@ public final class KvMap<K, V> {
    * returns false if the key has no value.
    */
   public boolean expireAfter(K key, Duration timeToLive) {
-    return kv.update(Update.expireAfter(format.key(key), timeToLive)).isApplied();
+    Update update = Update.expireAfter(format.key(key), timeToLive);
+    return admitted(Use.LIST).update(update).isApplied();
   }
 
   /**
@@ -505,45 +576,53 @@ public final class KvMap<K, V> {
   public CompletableFuture<@Nullable V> getAsync(K key) {
     byte[] stored = format.key(key);
     return AsyncCall.<byte @Nullable [], @Nullable V>extendWithCodec(
-        kv.getAsync(stored), call -> call.thenApply(value -> format.toValueOrNull(stored, value)));
+        admittedAsync(Use.GET, store -> store.getAsync(stored)),
+        call -> call.thenApply(value -> format.toValueOrNull(stored, value)));
   }
 
   /** See {@link #put(Object, Object)}. */
   public CompletableFuture<Commit> putAsync(K key, V value) {
-    return kv.putAsync(format.key(key), format.value(value));
+    byte[] stored = format.key(key);
+    Supplier<byte[]> encoded = format.copyOnceAdmitted(value);
+    return admittedAsync(Use.WRITE, store -> store.putAsync(stored, encoded.get()));
   }
 
   /** See {@link #put(Object, Object, Duration)}. */
   public CompletableFuture<Commit> putAsync(K key, V value, Duration timeToLive) {
-    return kv.putAsync(format.key(key), format.value(value), timeToLive);
+    byte[] stored = format.key(key);
+    Supplier<byte[]> encoded = format.copyOnceAdmitted(value);
+    return admittedAsync(Use.WRITE, store -> store.putAsync(stored, encoded.get(), timeToLive));
   }
 
   /** See {@link #putIfAbsent(Object, Object)}. */
   public CompletableFuture<@Nullable V> putIfAbsentAsync(K key, V value) {
-    Update put = Update.putIfAbsent(format.key(key), format.value(value));
+    Supplier<Update> put = inserting(key, value);
     return AsyncCall.<UpdateResult, @Nullable V>extendWithCodec(
-        kv.updateAsync(put), call -> call.thenApply(result -> present(put, result)));
+        admittedAsync(Use.WRITE, store -> store.updateAsync(put.get())),
+        call -> call.thenApply(result -> present(put.get(), result)));
   }
 
   /** See {@link #replace(Object, Object, Object)}. */
   public CompletableFuture<Boolean> replaceAsync(K key, V expected, V value) {
-    Update update = replacing(key, expected, value);
-    Predicate<byte @Nullable []> isExpected = format.comparison().expecting(update.key(), expected);
+    Supplier<Update> update = replacing(key, expected, value);
+    byte[] stored = update.get().key();
+    Predicate<byte @Nullable []> isExpected = format.comparison().expecting(stored, expected);
     KvMap<K, V> call = withOneDeadline();
     return AsyncCall.extendWithCodec(
-        call.kv.updateAsync(update),
+        call.admittedAsync(Use.WRITE, store -> store.updateAsync(update.get())),
         first ->
             first.thenCompose(result ->
                 isExpected.test(result.found())
                     ? AsyncCall.answerOf(
                         call.transactAsync(
-                            map -> map.replaceIf(update.key(), isExpected, update.value())))
+                            map -> map.replaceIf(stored, isExpected, update.get().value())))
                     : CompletableFuture.completedFuture(result.isApplied())));
   }
 
   /** See {@link #remove(Object)}. */
   public CompletableFuture<Commit> removeAsync(K key) {
-    return kv.deleteAsync(format.key(key));
+    byte[] stored = format.key(key);
+    return admittedAsync(Use.LIST, store -> store.deleteAsync(stored));
   }
 
   /** See {@link #compute}. A bad argument fails the future. */
@@ -568,16 +647,17 @@ public final class KvMap<K, V> {
   public CompletableFuture<@Nullable V> mergeAsync(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     byte[] stored;
-    byte[] encoded;
+    Supplier<byte[]> encoded;
     try {
       stored = format.key(key);
-      encoded = format.value(value).clone();
+      encoded = format.copyOnceAdmitted(value);
       Preconditions.notNull(function, "function");
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
     return transactAsync(map -> {
-      V copy = format.toValue(stored, encoded.clone());
+      format.ownership().check(kv, Use.WRITE);
+      V copy = format.toValue(stored, encoded.get().clone());
       V operand = Contents.isImmutable(value) ? value : copy;
       return map.change(stored, found -> found == null ? copy : function.apply(found, operand));
     });

@@ -3,6 +3,8 @@ package io.kvorum.api;
 
 import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 
+import io.kvorum.api.internal.KeyOwner;
+import io.kvorum.api.internal.KeyOwner.Kind;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.codec.Digest;
 import io.kvorum.api.internal.codec.KeyFormat;
@@ -21,33 +23,53 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The encoding of a {@link KvMap} in the store: a key is the prefix and the encoded key, and a
- * value is the encoded value.
+ * value is the encoded value. It also knows who owns these keys.
  */
 final class MapFormat<K, V> {
 
   /** The whole store as a map of bytes. */
   static final MapFormat<byte[], byte[]> RAW =
-      new MapFormat<>(new byte[0], Codec.bytes(), Codec.bytes());
+      new MapFormat<>(new byte[0], Codec.bytes(), Codec.bytes(), Ownership.NONE);
 
   private static final int VERSION_BYTES = 16;
 
   private final KeyFormat<K> keys;
   private final Codec<V> values;
+  private final Codec<V> scaledValues;
+  private final Ownership ownership;
   private final ValueComparison<V> comparison = new ValueComparison<>(this);
 
   MapFormat(String prefix, Codec<K> keys, Codec<V> values) {
-    this(encodePrefix(prefix), keys, values);
+    this(encodePrefix(prefix), keys, values, Ownership.NONE);
   }
 
-  private MapFormat(byte[] prefix, Codec<K> keys, Codec<V> values) {
+  private MapFormat(byte[] prefix, Codec<K> keys, Codec<V> values, Ownership ownership) {
     Preconditions.notNull(keys, "keys");
     Preconditions.notNull(values, "values");
     this.keys = new KeyFormat<>(prefix, keys);
     this.values = values;
+    this.scaledValues = AdaptedCodec.withScale(values);
+    this.ownership = ownership;
+  }
+
+  /** This format for a map of the application, which the register of owners checks. */
+  MapFormat<K, V> registeredIn(ReplicatedKv kv, boolean isOverlapping) {
+    Map<String, Integer> places = new HashMap<>();
+    if (!isOverlapping && AdaptedCodec.baseOf(keys.codec()) instanceof RecordCodec<?> records) {
+      records.addPlaces("key", places);
+    }
+    if (!isOverlapping && AdaptedCodec.baseOf(values) instanceof RecordCodec<?> records) {
+      records.addPlaces("value", places);
+    }
+    Kind apart = AdaptedCodec.baseOf(values).equals(Codec.int64()) ? Kind.NUMBERS : Kind.MAP;
+    String name = Codec.utf8().decode(keys.prefix());
+    KeyOwner owner = new KeyOwner(isOverlapping ? Kind.OVERLAPPING : apart, name, places);
+    return new MapFormat<>(keys.prefix(), keys.codec(), values, Ownership.of(kv, owner));
   }
 
   private static byte[] encodePrefix(String prefix) {
@@ -64,6 +86,10 @@ final class MapFormat<K, V> {
     return keys;
   }
 
+  Ownership ownership() {
+    return ownership;
+  }
+
   ValueComparison<V> comparison() {
     return comparison;
   }
@@ -72,9 +98,35 @@ final class MapFormat<K, V> {
     return keys.key(key);
   }
 
+  /** The bytes of a value. For a write, call it after the admission, which finds the level. */
   byte[] value(V value) {
     Preconditions.notNull(value, "value");
+    return (hasDecimals() && ownership.keepsScale() ? scaledValues : values).encode(value);
+  }
+
+  /** Encodes a value now, for a write that is not admitted yet. */
+  Supplier<byte[]> valueOnceAdmitted(V value) {
+    return onceAdmitted(value, valueWithoutScale(value));
+  }
+
+  /** As {@link #valueOnceAdmitted}, for a caller that may change the value before that. */
+  Supplier<byte[]> copyOnceAdmitted(V value) {
+    return onceAdmitted(value, valueWithoutScale(value).clone());
+  }
+
+  private Supplier<byte[]> onceAdmitted(V value, byte[] plain) {
+    byte[] scaled = hasDecimals() ? scaledValues.encode(value) : plain;
+    return () -> ownership.keepsScale() ? scaled : plain;
+  }
+
+  byte[] valueWithoutScale(V value) {
+    Preconditions.notNull(value, "value");
     return values.encode(value);
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  private boolean hasDecimals() {
+    return scaledValues != values;
   }
 
   /** Whether a stored value in the format of this one may have members that the codec skips. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.KeyOwner;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.api.internal.call.Preconditions;
@@ -109,8 +110,7 @@ public interface ReplicatedKv {
    * <p>Within one group the delete takes effect at once, for any number of keys, and the replicas
    * write the tombstones in the background. If the tombstones of 256 large deletes are still being
    * written, the next such delete blocks the group's writes until it completes. Unlike {@link
-   * KvMap#clear}, this call does not check whether a table, a queue or another map lies within the
-   * prefix.
+   * KvMap#clear}, this call does not check who owns the keys.
    */
   Commit deletePrefix(byte[] prefix);
 
@@ -218,11 +218,12 @@ public interface ReplicatedKv {
    * <p>The commit also checks the reads that the body makes through this store, or a map or counter
    * of it. Such a read shows committed data, so it throws {@link IllegalStateException} if it meets
    * a key that the transaction has written before the read began. An asynchronous read, a cursor or
-   * a stream counts if the body's thread began it, up to the point that it has reached when the
-   * body ends. These are not checked: a read that names its {@link ReadOptions}, a read that
-   * another thread begins, a page whose token was made outside the run, a mirror and a watch. If a
-   * run writes nothing and must be repeated, the checked reads use the snapshot of the next run; a
-   * scan across groups then needs all groups.
+   * a stream counts if the body began it, up to the point that it has reached when the body ends.
+   * So do the reads of the stages that depend on a future of the body, such as {@code thenCompose}.
+   * These are not checked: a read that names its {@link ReadOptions}, any other read that another
+   * thread begins, a page whose token was made outside the run, a mirror and a watch. If a run
+   * writes nothing and must be repeated, the checked reads use the snapshot of the next run; a scan
+   * across groups then needs all groups.
    *
    * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
    * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an
@@ -570,48 +571,59 @@ public interface ReplicatedKv {
    * Returns the keys with this prefix as a map with keys and values of your own types. It costs
    * nothing to create.
    *
+   * <p>With its first write, the map enters the store's register of owners. From then on, no other
+   * map, table, queue, counter or sequence may lie around or within its prefix, as long as it has
+   * keys. A map that would break this rule throws {@link InvalidArgumentException} from its writes,
+   * removals and listings. Maps with equal prefixes are one map. Counters and sequences may lie
+   * within a map whose values are {@link Codec#int64}, and are then its entries.
+   *
    * @param prefix the beginning of all keys of the map, such as "users/"; end it with a separator
-   * @throws InvalidArgumentException if this node or client has opened a map, table or queue with
-   *     another prefix, and one of the two begins with the other. Equal prefixes are allowed. The
-   *     maps of other processes are not seen. A node or client remembers 1 MiB of prefixes, and
-   *     then forgets those that resemble others most, as with a map for each user
    */
   default <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
-    MapFormat<K, V> format = new MapFormat<>(prefix, keys, values);
-    StoreInternals.of(this).mapPrefixes().add(format.prefix());
-    return new KvMap<>(this, format);
+    return new KvMap<>(this, new MapFormat<>(prefix, keys, values).registeredIn(this, false));
   }
 
   /**
-   * As {@link #map}, for a prefix that overlaps that of another map. Use it to read maps that are
-   * stored so, and to copy them apart. The outer map shows the entries of the inner one too, and
-   * refuses {@link KvMap#clear}.
+   * As {@link #map}, for a prefix that overlaps the keys of another owner. Use it to read maps that
+   * are stored so, and to copy them apart. The outer map shows the entries of the inner one too,
+   * and refuses {@link KvMap#clear}. Nothing else is refused, not even a record with reordered
+   * components. Once this map has written, its prefix refuses no neighbour either, until it is
+   * empty and the register has forgotten it.
    *
    * @since 0.11
    */
   default <K, V> KvMap<K, V> overlappingMap(String prefix, Codec<K> keys, Codec<V> values) {
-    MapFormat<K, V> format = new MapFormat<>(prefix, keys, values);
-    StoreInternals.of(this).mapPrefixes().addOverlapping(format.prefix());
-    return new KvMap<>(this, format);
+    return new KvMap<>(this, new MapFormat<>(prefix, keys, values).registeredIn(this, true));
   }
 
   /**
-   * Returns the counter in one key. It costs nothing to create.
+   * For the keys that a table, a queue or Kvorum itself owns: a map that the register of owners
+   * neither checks nor notes.
+   *
+   * @hidden
+   */
+  default <K, V> KvMap<K, V> unregisteredMap(String prefix, Codec<K> keys, Codec<V> values) {
+    return new KvMap<>(this, new MapFormat<>(prefix, keys, values));
+  }
+
+  /**
+   * Returns the counter in one key. It costs nothing to create. Its first add enters it in the
+   * register of owners, see {@link #map}.
    *
    * @param name its key, in UTF-8
    */
   default Counter counter(String name) {
-    return new Counter(this, name, null);
+    return Counter.of(this, KeyOwner.Kind.COUNTER, name);
   }
 
   /**
-   * Returns a source of unique numbers.
+   * Returns a source of unique numbers. No map can clear its key, see {@link #map}.
    *
    * @param name the key of its counter, in UTF-8
    * @param blockSize how many numbers one write reserves, 1 or more
    */
   default Sequence sequence(String name, int blockSize) {
-    return new Sequence(counter(name), blockSize);
+    return new Sequence(Counter.of(this, KeyOwner.Kind.SEQUENCE, name), blockSize);
   }
 
   /**

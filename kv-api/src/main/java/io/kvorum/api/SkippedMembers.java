@@ -3,6 +3,8 @@ package io.kvorum.api;
 
 import static io.kvorum.api.JsonTree.LEFT_OUT;
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toMap;
+import static java.util.stream.Collectors.toSet;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -161,7 +163,7 @@ final class SkippedMembers {
           merged.putIfAbsent(name, value);
         } else if (written != null) {
           merged.computeIfPresent(name, (same, own) -> merge(value, part, written, own));
-        } else if (!part.equals(value)) {
+        } else if (!withoutNullMembers(part).equals(withoutNullMembers(value))) {
           throw lost("they lie within a member that the codec does not write under its name");
         }
       });
@@ -185,17 +187,35 @@ final class SkippedMembers {
       hasNew |= count > same.size();
       merged.add(count > same.size() ? element : same.get(count - 1));
     }
-    Set<Object> plain = new HashSet<>(read);
+    Set<Object> plain = withoutNulls(read);
     for (var group : twins.entrySet()) {
       List<Object> same = group.getValue();
+      Set<Object> withValues = withoutNulls(same);
       int kept = taken.getOrDefault(group.getKey(), 0);
       if (kept < same.size()
-          && !plain.containsAll(same)
-          && (hasNew || (kept > 0 && Set.copyOf(same).size() > 1))) {
+          && !plain.containsAll(withValues)
+          && (hasNew || (kept > 0 && withValues.size() > 1))) {
         throw lost("the edit changes a list element that has them, or one that reads the same");
       }
     }
     return merged;
+  }
+
+  /* A skipped member that is null holds nothing that could be lost. */
+  private static Set<Object> withoutNulls(List<?> elements) {
+    return elements.stream().map(SkippedMembers::withoutNullMembers).collect(toSet());
+  }
+
+  private static Object withoutNullMembers(Object tree) {
+    if (tree instanceof List<?> elements) {
+      return elements.stream().map(SkippedMembers::withoutNullMembers).toList();
+    }
+    return tree instanceof Map
+        ? members(tree).entrySet().stream()
+            .filter(
+                member -> !member.getValue().equals(NULL) && !member.getValue().equals(LEFT_OUT))
+            .collect(toMap(Map.Entry::getKey, member -> withoutNullMembers(member.getValue())))
+        : tree;
   }
 
   /** For each stored element the one that the codec most likely writes for it. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.Owners.Use;
 import io.kvorum.api.internal.TransactionInternals;
 import io.kvorum.api.internal.call.Preconditions;
 import java.time.Duration;
@@ -55,12 +56,12 @@ public final class TransactionMap<K, V> {
   /** Returns the value, or null if there is none. */
   public @Nullable V get(K key) {
     byte[] stored = format.key(key);
-    return format.toValueOrNull(stored, transaction.get(stored));
+    return format.toValueOrNull(stored, admitted(Use.GET).get(stored));
   }
 
   /** Returns the entries of those keys that have a value, see {@link Transaction#getAll}. */
   public Map<K, V> getAll(Collection<? extends K> keys) {
-    return format.getAll(keys, transaction::getAll);
+    return format.getAll(keys, admitted(Use.GET)::getAll);
   }
 
   /** Returns the value; {@code otherwise} when there is none. */
@@ -71,7 +72,7 @@ public final class TransactionMap<K, V> {
 
   /** Returns whether the key has a value. */
   public boolean containsKey(K key) {
-    return transaction.exists(format.key(key));
+    return admitted(Use.GET).exists(format.key(key));
   }
 
   /**
@@ -79,7 +80,7 @@ public final class TransactionMap<K, V> {
    * in the order of the keys; null means unbounded.
    */
   public List<Map.Entry<K, V>> entries(@Nullable K from, @Nullable K to, int limit) {
-    return transaction.scan(format.range(from, to), limit).stream()
+    return admitted(Use.LIST).scan(format.range(from, to), limit).stream()
         .<Map.Entry<K, V>>map(format::toEntry)
         .toList();
   }
@@ -104,7 +105,7 @@ public final class TransactionMap<K, V> {
 
   /** Returns the entry of the key with its version, or null if there is none. */
   public @Nullable KvEntry<K, V> getEntry(K key) {
-    return format.getEntry(key, transaction::getAll);
+    return format.getEntry(key, admitted(Use.GET)::getAll);
   }
 
   /**
@@ -112,7 +113,7 @@ public final class TransactionMap<K, V> {
    * is none, or it never expires.
    */
   public Optional<Instant> expiryOf(K key) {
-    return MapFormat.expiry(transaction.expireAt(format.key(key)));
+    return MapFormat.expiry(admitted(Use.GET).expireAt(format.key(key)));
   }
 
   /**
@@ -121,13 +122,13 @@ public final class TransactionMap<K, V> {
    */
   public void put(K key, V value) {
     byte[] stored = format.key(key);
-    guarded().put(stored, bytesToPut(stored, value));
+    guarded(Use.WRITE).put(stored, bytesToPut(stored, value));
   }
 
   /** As {@link #put(Object, Object)}; the value expires {@code timeToLive} after the commit. */
   public void put(K key, V value, Duration timeToLive) {
     byte[] stored = format.key(key);
-    guarded().put(stored, bytesToPut(stored, value), timeToLive);
+    guarded(Use.WRITE).put(stored, bytesToPut(stored, value), timeToLive);
   }
 
   private byte[] bytesToPut(byte[] stored, V value) {
@@ -183,14 +184,14 @@ public final class TransactionMap<K, V> {
     byte[] stored = format.key(key);
     boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
-      rewrite(stored, edited(stored, transaction.get(stored), format.value(value)));
+      rewrite(stored, edited(stored, transaction.get(stored), encoded(value)));
     }
     return isExpected;
   }
 
   /** Writes an encoded value if the stored bytes meet a condition, and keeps the expiry. */
   boolean replaceIf(byte[] stored, Predicate<byte @Nullable []> condition, byte[] value) {
-    byte[] found = transaction.get(stored);
+    byte[] found = admitted(Use.GET).get(stored);
     boolean holds = condition.test(found);
     if (holds) {
       rewrite(stored, edited(stored, found, value));
@@ -216,7 +217,7 @@ public final class TransactionMap<K, V> {
 
   /** Removes the value, if there is one. */
   public void remove(K key) {
-    guarded().delete(format.key(key));
+    guarded(Use.LIST).delete(format.key(key));
   }
 
   /**
@@ -227,19 +228,19 @@ public final class TransactionMap<K, V> {
     byte[] stored = format.key(key);
     boolean isExpected = hasValue(stored, expected);
     if (isExpected) {
-      guarded().delete(stored);
+      guarded(Use.LIST).delete(stored);
     }
     return isExpected;
   }
 
   private boolean hasValue(byte[] stored, V expected) {
-    return format.comparison().expecting(stored, expected).test(transaction.get(stored));
+    return format.comparison().expecting(stored, expected).test(admitted(Use.GET).get(stored));
   }
 
   /** See {@link KvMap#replaceIfVersion}. */
   public boolean replaceIfVersion(K key, String version, V value) {
     byte[] stored = format.key(key);
-    return replaceIf(stored, hasVersion(stored, version), format.value(value));
+    return replaceIf(stored, hasVersion(stored, version), encoded(value));
   }
 
   /** See {@link KvMap#removeIfVersion}. */
@@ -247,7 +248,7 @@ public final class TransactionMap<K, V> {
     byte[] stored = format.key(key);
     boolean isCurrent = hasVersion(stored, version).test(transaction.get(stored));
     if (isCurrent) {
-      guarded().delete(stored);
+      guarded(Use.LIST).delete(stored);
     }
     return isCurrent;
   }
@@ -258,7 +259,7 @@ public final class TransactionMap<K, V> {
   }
 
   boolean update(Update update) {
-    return guarded().update(update);
+    return guarded(Use.LIST).update(update);
   }
 
   /**
@@ -293,7 +294,7 @@ public final class TransactionMap<K, V> {
   @Nullable V change(
       byte[] stored, Function<@Nullable V, ? extends @Nullable V> function, Duration timeToLive) {
     Preconditions.notNull(timeToLive, "timeToLive");
-    return change(stored, function, bytes -> guarded().put(stored, bytes, timeToLive));
+    return change(stored, function, bytes -> guarded(Use.WRITE).put(stored, bytes, timeToLive));
   }
 
   /** As {@link #compute(Object, BiFunction)}, for an encoded key. */
@@ -305,15 +306,15 @@ public final class TransactionMap<K, V> {
       byte[] stored,
       Function<@Nullable V, ? extends @Nullable V> function,
       Consumer<byte[]> write) {
-    byte[] found = transaction.get(stored);
+    byte[] found = admitted(Use.GET).get(stored);
     V made = function.apply(found == null ? null : format.toValue(stored, found.clone()));
     if (made != null) {
-      byte[] encoded = format.value(made);
+      byte[] encoded = encoded(made);
       boolean isUnchanged =
           found != null && format.comparison().isUnchanged(stored, found, encoded);
       write.accept(isUnchanged ? found : edited(stored, found, encoded));
     } else if (found != null) {
-      guarded().delete(stored);
+      guarded(Use.LIST).delete(stored);
     }
     return made;
   }
@@ -359,12 +360,13 @@ public final class TransactionMap<K, V> {
    * value.
    */
   public boolean expireAfter(K key, Duration timeToLive) {
-    return guarded().update(Update.expireAfter(format.key(key), timeToLive));
+    return guarded(Use.LIST).update(Update.expireAfter(format.key(key), timeToLive));
   }
 
   /* A function may modify its operand, and the next run of the body needs the original. */
   private @Nullable V combine(
       K key, V found, V operand, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
+    format.ownership().check(kv, Use.WRITE); // so that a copy keeps its scale
     V copy = Contents.isImmutable(operand) ? null : copyOf(key, operand);
     if (copy == null) {
       return function.apply(found, operand);
@@ -398,15 +400,26 @@ public final class TransactionMap<K, V> {
   private void rewrite(byte[] stored, byte[] value) {
     byte[] found = transaction.get(stored);
     if (found == null) {
-      guarded().put(stored, value);
+      guarded(Use.WRITE).put(stored, value);
     } else {
-      var _ = guarded().update(Update.compareAndSet(stored, found, value));
+      var _ = guarded(Use.WRITE).update(Update.compareAndSet(stored, found, value));
     }
   }
 
-  /* The transaction, for a write. */
-  private Transaction guarded() {
-    GuardedKv.checkGuards(kv, transaction);
+  /* The bytes of a value that is about to be written. */
+  private byte[] encoded(V value) {
+    format.ownership().check(kv, Use.WRITE);
+    return format.value(value);
+  }
+
+  /* The transaction, for a write or a removal. */
+  private Transaction guarded(Use use) {
+    GuardedKv.checkGuards(kv, admitted(use));
+    return transaction;
+  }
+
+  private Transaction admitted(Use use) {
+    format.ownership().check(kv, use);
     return transaction;
   }
 }

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +36,8 @@ final class ValueComparison<V> {
     if (Arrays.equals(stored, encoded)) {
       return true;
     }
-    byte[] known = normalized(key, stored);
-    if (Arrays.equals(known, normalized(key, encoded))) {
+    byte[] known = withoutScale(key, stored); // a value of an earlier release has lost its scale
+    if (Arrays.equals(known, withoutScale(key, encoded))) {
       return true;
     }
     // Bytes cannot decide for unordered elements, or for a codec that encrypts with a nonce.
@@ -48,7 +49,7 @@ final class ValueComparison<V> {
     boolean isReordered =
         (value instanceof Set || value instanceof Map)
             && Arrays.equals(sorted(known), sorted(encoded));
-    return (isReordered || !Arrays.equals(known, normalized(key, stored)))
+    return (isReordered || !Arrays.equals(known, withoutScale(key, stored)))
         && Objects.deepEquals(value, given);
   }
 
@@ -80,9 +81,18 @@ final class ValueComparison<V> {
 
   /** The bytes that the codec writes today for a stored value. */
   byte[] normalized(byte[] key, byte[] stored) {
+    return encodedAgain(key, stored, format::value);
+  }
+
+  /** As {@link #normalized}, with decimals that are equal if their numbers are. */
+  byte[] withoutScale(byte[] key, byte[] stored) {
+    return encodedAgain(key, stored, format::valueWithoutScale);
+  }
+
+  private byte[] encodedAgain(byte[] key, byte[] stored, Function<V, byte[]> encode) {
     V value = format.toValue(key, stored.clone());
     try {
-      return format.value(value);
+      return encode.apply(value);
     } catch (RuntimeException e) {
       return stored; // a codec may read old values that it refuses to write
     }

@@ -129,9 +129,10 @@
  *
  * <p>In the body of a transaction, the commit checks all that such a stream has read. This also
  * holds if {@code Stream.concat} hands the stream to another thread, unless the stream reads {@code
- * in(tx)}: then the transaction refuses that thread. The commit does not check reads that your own
- * code makes in another thread. For example, the functions after {@code sorted()} in a parallel
- * stream run in the pool, and so does a {@code flatMap} over a parallel list.
+ * in(tx)}: then the transaction refuses that thread. The commit checks the stages of a future that
+ * the body has got from Kvorum, but no other reads that your code makes in another thread. For
+ * example, the functions after {@code sorted()} in a parallel stream run in the pool, and so does a
+ * {@code flatMap} over a parallel list.
  *
  * <h2>Class loaders</h2>
  *

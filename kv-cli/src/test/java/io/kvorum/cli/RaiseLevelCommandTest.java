@@ -21,7 +21,7 @@ final class RaiseLevelCommandTest {
   @TempDir Path dir;
 
   @Test
-  void a_hold_below_five_keeps_no_level_back() {
+  void a_hold_below_five_counts_as_five_until_the_level_is_raised() {
     String at = "127.0.0.1:" + FreePorts.choose(1).get(0);
     KvNode.Builder builder = KvNode.builder().dataDir(dir).peer("n1", at).holdFeatureLevel(2);
     builder.init();
@@ -29,13 +29,15 @@ final class RaiseLevelCommandTest {
     try (KvNode node = builder.start()) {
       await().atMost(PATIENCE).until(() -> node.featureLevel() == 5);
       assertThat(Run.of("status", "--at", at).out())
-          .contains("feature_level: 5", "feature_level_waits_for: nothing");
+          .contains("feature_level: 5", "feature_level_waits_for: n1 holds level 5");
 
-      Run unknown = Run.of("raise-level", "6", "--at", at);
+      Run unknown = Run.of("raise-level", "7", "--at", at);
       assertThat(unknown.code()).isOne();
-      assertThat(unknown.err()).contains("this release knows 1 to 5");
+      assertThat(unknown.err()).contains("this release knows 1 to 6");
 
-      assertThat(Run.of("raise-level", "5", "--at", at).code()).isZero();
+      assertThat(Run.of("raise-level", "6", "--at", at).code()).isZero();
+      assertThat(Run.of("status", "--at", at).out())
+          .contains("feature_level: 6", "feature_level_waits_for: nothing");
     }
   }
 

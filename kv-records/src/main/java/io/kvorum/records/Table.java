@@ -920,7 +920,7 @@ public final class Table<K, R extends Record> {
         Transaction tx,
         RenameCorrection renames,
         Map<String, Supplier<TwinRows<?, ?>>> twins) {
-      Schema schema = Schema.readOrCreate(tx, name, "table", () -> false);
+      Schema schema = Schema.readOrCreate(kv, tx, name, "table", () -> false);
       Binding.OfRecord row = renames.bind(tx, schema, binder);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
       schema.fix("key", key.signature(), "declare a new table with migratedFrom");
@@ -934,7 +934,7 @@ public final class Table<K, R extends Record> {
       Schema written = schema.reread(schema.writeIfChanged(tx));
       RowStore store = new RowStore(kv, written, key::show, row::declares, twins);
       RowCodec<R> codec = new RowCodec<>(name, type, row);
-      KvMap<K, R> rows = kv.map(store.rawRows.prefix(), key.codec(), codec);
+      KvMap<K, R> rows = kv.unregisteredMap(store.rawRows.prefix(), key.codec(), codec);
       return new Opened<>(store, key, codec, rows, declared, null);
     }
 

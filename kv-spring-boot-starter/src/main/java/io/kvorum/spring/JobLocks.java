@@ -60,9 +60,9 @@ final class JobLocks {
 
   JobLocks(ReplicatedKv kv) {
     this.kv = kv;
-    this.runs = kv.map(RUNS, Codec.utf8(), RUN);
-    this.rests = kv.map(LockKeys.NAME + "shedlock/rest/", Codec.utf8(), Codec.bytes());
-    this.processes = kv.map("kvorum.shedlock/", Codec.uuid(), Codec.bytes());
+    this.runs = kv.unregisteredMap(RUNS, Codec.utf8(), RUN);
+    this.rests = kv.unregisteredMap(LockKeys.NAME + "shedlock/rest/", Codec.utf8(), Codec.bytes());
+    this.processes = kv.unregisteredMap("kvorum.shedlock/", Codec.uuid(), Codec.bytes());
   }
 
   void announce(Lease lease, UUID process) {

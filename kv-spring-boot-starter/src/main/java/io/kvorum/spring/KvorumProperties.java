@@ -155,7 +155,7 @@ public record KvorumProperties(
     set(values.of("founding", Boolean.class, "true and false"), builder::founding);
     set(values.text("bind"), builder::bind);
     set(values.duration("start-timeout"), builder::startTimeout);
-    set(values.of("hold-feature-level", Integer.class, "1 to 5"), builder::holdFeatureLevel);
+    set(values.of("hold-feature-level", Integer.class, "1 to 6"), builder::holdFeatureLevel);
     set(values.of("local-reads", Boolean.class, "true and false"), builder::localReads);
     set(cluster, builder::cluster);
     set(requestTimeout, builder::requestTimeout);

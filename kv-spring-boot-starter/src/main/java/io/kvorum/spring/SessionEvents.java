@@ -79,7 +79,7 @@ final class SessionEvents implements AutoCloseable {
 
   SessionEvents(ReplicatedKv kv) {
     this.kv = kv;
-    this.entries = kv.map(PREFIX, Codec.uuid(), Codec.utf8());
+    this.entries = kv.unregisteredMap(PREFIX, Codec.uuid(), Codec.utf8());
   }
 
   /** The expiry of the entry also moves the clock of an idle log to the end of the grace period. */

@@ -38,7 +38,7 @@ final class SessionIndex {
 
   SessionIndex(ReplicatedKv kv) {
     this.kv = kv;
-    this.logins = kv.map(PREFIX, LOGIN, Codec.bytes());
+    this.logins = kv.unregisteredMap(PREFIX, LOGIN, Codec.bytes());
   }
 
   /** Does nothing without a user. */

@@ -73,12 +73,14 @@ final class SplitSessions {
     this.kv = kv;
     this.index = index;
     this.events = events;
-    this.heads = kv.map(HEADS, Codec.utf8(), SessionHead.CODEC);
-    this.accesses = kv.map(ACCESSES, Codec.utf8(), Codec.int64());
+    this.heads = kv.unregisteredMap(HEADS, Codec.utf8(), SessionHead.CODEC);
+    this.accesses = kv.unregisteredMap(ACCESSES, Codec.utf8(), Codec.int64());
     this.attributes =
-        kv.map("kvorum.session/attribute/", Codec.ofRecord(Attribute.class), Codec.bytes());
-    this.ids = kv.map("kvorum.session/key/", Codec.uuid(), Codec.utf8());
-    this.queue = kv.map("kvorum.session/due/", Codec.ofRecord(Due.class), Codec.bytes());
+        kv.unregisteredMap(
+            "kvorum.session/attribute/", Codec.ofRecord(Attribute.class), Codec.bytes());
+    this.ids = kv.unregisteredMap("kvorum.session/key/", Codec.uuid(), Codec.utf8());
+    this.queue =
+        kv.unregisteredMap("kvorum.session/due/", Codec.ofRecord(Due.class), Codec.bytes());
   }
 
   /** The session at a timestamp, even if it has expired. */

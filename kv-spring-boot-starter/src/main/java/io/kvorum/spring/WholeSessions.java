@@ -36,7 +36,7 @@ final class WholeSessions {
     this.kv = kv;
     this.index = index;
     this.events = events;
-    this.sessions = kv.map(PREFIX, Codec.utf8(), SessionState.CODEC);
+    this.sessions = kv.unregisteredMap(PREFIX, Codec.utf8(), SessionState.CODEC);
   }
 
   /** The session at a timestamp, even if it has expired. */

@@ -202,7 +202,7 @@ class PropertiesTest {
         "replicas: 8 | replicas is 8",
         "replicas: many | allowed are 1 to 7",
         "bind: no-port | no-port",
-        "hold-feature-level: 6 | the feature level is 6",
+        "hold-feature-level: 7 | the feature level is 7",
         "start-timeout: 2h | startTimeout is PT2H",
         "tls: {allow-join: []} | kvorum.tls.cert is missing",
         "data-dir: ~/kv | a plain path",

@@ -264,7 +264,7 @@ class SessionsTest {
   // ---- stored by 0.3 ---------------------------------------------------------------------------
 
   private KvMap<String, SessionState> ofOldVersion() {
-    return kv.map("kvorum.session/id/", Codec.utf8(), SessionState.CODEC);
+    return kv.unregisteredMap("kvorum.session/id/", Codec.utf8(), SessionState.CODEC);
   }
 
   /* As version 0.3 saves: without the last field, and with no grace. */

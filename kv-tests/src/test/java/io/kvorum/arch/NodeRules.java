@@ -54,7 +54,7 @@ final class NodeRules {
           "backup.folder",
           "backup",
           "client.group",
-          "client.txn",
+          "client.txn client.owners",
           "client",
           "client.remote",
           "node.service",

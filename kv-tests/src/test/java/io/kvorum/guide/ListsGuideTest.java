@@ -213,9 +213,8 @@ class ListsGuideTest {
   void prefix() {
     // guide: prefix
     String typed = "Jav";
-    String end = typed + Character.toString(Character.MAX_CODE_POINT);
     KvPage<Article> found =
-        articles.entriesBy("by-title").from(typed).to(end).map(KvEntry::getValue).page(null, 10);
+        articles.entriesBy("by-title").startingWith(typed).map(KvEntry::getValue).page(null, 10);
     // guide ends
     assertThat(found.items()).map(Article::id).containsExactly(1L, 3L);
     assertThat(articles.entriesBy("by-title").under(typed).count()).isZero();

@@ -20,7 +20,8 @@ final class LocksGuide {
   static void ship(Lease lease, KvMap<String, String> orders, String order) {
     try (HeldLock lock = lease.lock("order/" + order, Duration.ofSeconds(5))) {
       if ("paid".equals(orders.get(order))) {
-        orders.guardedBy(lock).put(order, "shipped"); // refused if the lock was lost meanwhile
+        // refused if the lock was lost meanwhile
+        orders.guardedBy(lock).compute(order, (id, paid) -> "shipped");
       }
     }
   }

@@ -71,7 +71,7 @@ class LocksGuideTest {
             .as(
                 text -> text,
                 text -> {
-                  writes.incrementAndGet();
+                  writes.addAndGet(text.equals("shipped") ? 1 : 0);
                   return text;
                 });
     kv.put(bytes("raced/3"), bytes("paid"));

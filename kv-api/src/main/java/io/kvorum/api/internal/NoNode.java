@@ -25,7 +25,10 @@ final class NoNode {
               case "classLoader" -> type.getClassLoader();
               case "leaseLog" -> closed(LeaseLog.class);
               case "skippedTime" -> new SkippedTime();
-              case "mapPrefixes" -> new MapPrefixes();
+              case "owners" -> closed(Owners.class);
+              case "isAdmitted" -> true;
+              case "keepsScale" -> false;
+              case "admit", "checkRemovable" -> null;
               case "owner", "toString" -> "no node";
               case "equals" -> self == arguments[0];
               case "hashCode" -> System.identityHashCode(self);

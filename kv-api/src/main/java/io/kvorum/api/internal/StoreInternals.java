@@ -53,5 +53,5 @@ public interface StoreInternals extends ReadCounts {
 
   ListingReads listingReads();
 
-  MapPrefixes mapPrefixes();
+  Owners owners();
 }

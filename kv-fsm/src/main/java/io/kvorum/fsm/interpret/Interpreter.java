@@ -215,6 +215,7 @@ public final class Interpreter {
         }
         case Request.ReadLeaseHolders holders ->
             HoldersRecord.replace(batch, holders, position.term(), now);
+        case Request.ChangeOwners change -> OwnerRecords.change(batch, change, now);
         // As the outcome of its sequence it does what it is for.
         case Request.Fence _ -> new Outcome.Fenced();
         default ->

@@ -214,6 +214,12 @@
  * <p><b>Read leases.</b> {@code ReadLeaseHolders} replaces the names of the replicas that may hold
  * a read lease. It is {@code Invalid} in an entry of another term than it names.
  *
+ * <p><b>Owners.</b> {@code ChangeOwners} writes and deletes entries in the register of owners,
+ * whose content means nothing here. It is a {@code Conflict} if the path of a change begins with
+ * that of an entry which has changed after {@code seen}, or the other way round. If {@value
+ * io.kvorum.fsm.interpret.OwnerRecords#PAGE} or more paths begin with it, a later change of any
+ * entry is a conflict. The request is no commit: it changes no key, and makes no commit record.
+ *
  * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
  * A group reaches level 3 by this request, so from that level on its history has an id.
  *
@@ -222,6 +228,8 @@
  * <pre>
  *   'K' userKey                        -> id                          write lock
  *   'L' userKey                        -> id...                       read lock
+ *   'O'                                -> u64 changedTs u64 revokedTs register of owners
+ *   'O' path                           -> u64 changedTs bytes         its entry
  *   'R' id u32 ordinal                 -> bound bound                 range lock
  *   'S'                                -> u64                         see AppliedChecksum
  *   'T' u64 dueTs record's key         -> nothing                     to be looked at: l n p s u x
@@ -295,7 +303,7 @@
  *   <li>T8. Locks stand exactly where prepared transactions have put them.
  *   <li>T9. A request with a session and a sequence takes effect at most once.
  *   <li>T10. Everything kept is bounded, by {@link io.kvorum.fsm.interpret.InterpreterLimits} or by
- *       time.
+ *       time. Only the register of owners grows with the number of maps and counters.
  *   <li>T11. Above the watermark the commit records name every commit that changed data, once, with
  *       the keys it changed, and nothing else. {@code Received} is no commit.
  *   <li>T12. The chunks or blobs of an upload are all there, and none that belongs to no upload;

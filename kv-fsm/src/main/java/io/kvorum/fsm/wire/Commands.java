@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Commands {
 
   /** The newest version this build reads, which is the highest feature level that it supports. */
-  public static final int VERSION = 5;
+  public static final int VERSION = 6;
 
   /** The version that a command states before the leader has inspected its requests. */
   static final int UNSTAMPED = 1;

@@ -79,6 +79,12 @@ public sealed interface Request {
   /** From this level on replicas may hold read leases. The level fixes their length. */
   int READ_LEASE_LEVEL = 5;
 
+  /** From this level on there is a register of owners. */
+  int OWNERS_LEVEL = 6;
+
+  /** From this level on a map stores the scale of a decimal value. No request depends on it. */
+  int SCALE_LEVEL = 6;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -653,6 +659,24 @@ public sealed interface Request {
     @Override
     public int level() {
       return READ_LEASE_LEVEL;
+    }
+  }
+
+  /**
+   * Change entries in the register of owners.
+   *
+   * @param seen the timestamp of the last change that the sender has seen; 0: it has seen no entry
+   * @param changes their keys are paths, and their values entries; expiries count for nothing
+   * @param revokes whether processes must stop relying on the entries that they have read
+   */
+  record ChangeOwners(long seen, List<Mutation> changes, boolean revokes) implements Request {
+    public ChangeOwners {
+      changes = List.copyOf(changes);
+    }
+
+    @Override
+    public int level() {
+      return OWNERS_LEVEL;
     }
   }
 

@@ -8,6 +8,7 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
+import io.kvorum.fsm.wire.WireProto.ChangeOwnersProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
 import io.kvorum.fsm.wire.WireProto.FinishUploadProto;
 import io.kvorum.fsm.wire.WireProto.HandOverProto;
@@ -167,6 +168,12 @@ final class RequestDecoder {
         checkKnown(request.getLeaseHolders(), "list of lease holders");
         yield new Request.ReadLeaseHolders(
             request.getLeaseHolders().getTerm(), request.getLeaseHolders().getReplicasList());
+      }
+      case CHANGE_OWNERS -> {
+        ChangeOwnersProto change = request.getChangeOwners();
+        checkKnown(change, "change of owners");
+        yield new Request.ChangeOwners(
+            change.getSeen(), toMutations(change.getChangesList()), change.getRevokes());
       }
       case STAGED -> {
         checkKnown(request.getStaged(), "staged request");

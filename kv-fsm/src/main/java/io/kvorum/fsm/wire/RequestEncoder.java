@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
+import io.kvorum.fsm.wire.WireProto.ChangeOwnersProto;
 import io.kvorum.fsm.wire.WireProto.ClockProto;
 import io.kvorum.fsm.wire.WireProto.DecideProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
@@ -109,6 +110,12 @@ final class RequestEncoder {
           LeaseHoldersProto.newBuilder()
               .setTerm(holders.term())
               .addAllReplicas(holders.replicas()));
+    } else if (inner instanceof Request.ChangeOwners change) {
+      proto.setChangeOwners(
+          ChangeOwnersProto.newBuilder()
+              .setSeen(change.seen())
+              .addAllChanges(change.changes().stream().map(RequestEncoder::toProto).toList())
+              .setRevokes(change.revokes()));
     } else if (inner instanceof Request.Staged staged) {
       proto.setStaged(
           StagedProto.newBuilder()

@@ -33,6 +33,7 @@
  *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
  *                                                           since version 3
  *                | ReadLeaseHolders { term, replica... }        since version 5
+ *                | ChangeOwners { seen, mutation..., revokes }  since version 6
  *                | Settled { id... }                        since version 2; several: version 3
  *                | Decide { id, before }                    since version 2
  *                | Routes { replaced, content }             since version 2
@@ -125,6 +126,7 @@
  *       catalog of placement.
  *   <li>4 adds no request. Its level begins the checksum of the applied entries.
  *   <li>5 adds ReadLeaseHolders.
+ *   <li>6 adds ChangeOwners.
  * </ul>
  */
 @NullMarked

@@ -3,6 +3,7 @@ package io.kvorum.testkit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
@@ -53,8 +54,12 @@ class CatalogAwayTest {
         ReplicatedKv withOldRoutes = early.sharded();
         node.groups().move(KeyRange.from("b/m".getBytes(UTF_8)), "b", PATIENCE);
 
+        node.cluster().raiseFeatureLevel(6, PATIENCE);
+        node.groups().sharded().map("c/", Codec.utf8(), Codec.utf8()).put("old", "");
         cluster.stop("n2");
 
+        assertThatThrownBy(node.groups().sharded().counter("c/count")::increment)
+            .hasMessageContaining("lies within");
         makesEachKindOfCall(node.groups().sharded());
         makesEachKindOfCall(withOldRoutes);
         try (KvorumClient late = client(cluster)) {

@@ -72,10 +72,10 @@ final class HeldLevelTest {
   @Test
   void aLevelThatThisReleaseDoesNotKnowIsRefused() {
     try (KvNode node = KvNode.builder().dataDir(folder).start()) {
-      for (int level : new int[] {0, 6}) {
+      for (int level : new int[] {0, 7}) {
         assertThatThrownBy(() -> KvNode.builder().holdFeatureLevel(level))
             .isInstanceOf(InvalidArgumentException.class)
-            .hasMessage("the feature level is " + level + ", this release knows 1 to 5");
+            .hasMessage("the feature level is " + level + ", this release knows 1 to 6");
         assertThatThrownBy(() -> node.cluster().raiseFeatureLevel(level, PATIENCE))
             .isInstanceOf(InvalidArgumentException.class);
       }

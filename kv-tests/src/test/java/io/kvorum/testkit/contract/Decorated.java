@@ -26,7 +26,8 @@ public final class Decorated {
 
   public static ReplicatedKv whole(ReplicatedKv kv, Consumer<String> calls) {
     InvocationHandler forward = Proxy.getInvocationHandler(of(kv, calls));
-    Set<String> views = Set.of("map", "entries", "counter", "sequence", "guardedBy");
+    Set<String> views =
+        Set.of("map", "unregisteredMap", "entries", "counter", "sequence", "guardedBy");
     InvocationHandler own =
         (proxy, method, arguments) -> {
           if (views.contains(method.getName())) {

@@ -282,7 +282,7 @@ abstract class MapCases {
     assertThat(texts.getAll(List.of("a/1"), then)).isEqualTo(Map.of("a/1", "x"));
     assertLists(
         kv.entries(KeyRange.prefix(TEXT.encode("m/a/")))
-            .under(TEXT.encode("m"))
+            .under(TEXT.encode("m/"))
             .map(entry -> TEXT.decode(entry.value())),
         List.of("y"));
   }

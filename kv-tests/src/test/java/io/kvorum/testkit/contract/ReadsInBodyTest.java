@@ -80,6 +80,13 @@ final class ReadsInBodyTest {
     reads.put("get", tx -> kv.get(key) != null);
     reads.put("getAsync", tx -> kv.getAsync(key).join() != null);
     reads.put(
+        "chained",
+        tx ->
+            kv.getAsync(bytes("another key"))
+                    .thenComposeAsync(first -> kv.getAsync(key), stage -> inThread(stage).join())
+                    .join()
+                != null);
+    reads.put(
         "wrapped", tx -> kv.withTimeout(Duration.ofMinutes(1)).guardedBy(any -> {}).exists(key));
     reads.put("getAll", tx -> kv.getAll(List.of(key, bytes("m/1000"))).size() == 2);
     reads.put("expiryOf", tx -> kv.expiryOf(key).isPresent());

@@ -229,7 +229,7 @@ public final class Refusals {
     bad(
         () -> keys.page(null, 0),
         () -> keys.reverse().page(token, 1),
-        () -> keys.under("a").page(token, 1),
+        () -> keys.under("a/").page(token, 1),
         () -> keys.page(token.substring(1), 1),
         () -> keys.page("?", 1),
         keys::under,

@@ -165,6 +165,8 @@ final class UnknownMembersTest {
           {'chief':{'city':'A','x':1}} | {'city':'B','boss':{'city':'A'}}
           {'chief':{'city':'A'},'staff':[{'city':'C','x':1}]} | {'boss':{},'team':[{'city':'C'}]}
           {'team':[{'city':'A','x':1},{'city':'A','x':2}]} | {'team':[{'city':'A'}]}
+          {'team':[{'city':'A','x':null},{'city':'A','x':2}]} | {'team':[{'city':'A'}]}
+          {'team':[{'city':'A','x':null,'y':{'z':null}}]} | {'team':[{'city':'B'}]}
           """)
   void anEditIsRefusedIfTheirPlaceIsUncertain(String before, String edited) throws Exception {
     store(before);
@@ -219,6 +221,24 @@ final class UnknownMembersTest {
     store("{'cents':1,'holder':'Ann','means':[{'kind':'bank','owner':'Bo'}],'owner':'Cy'}");
     editWallet(wallet -> new Wallet(2, List.of()));
     assertThat(stored()).isEqualTo("{'cents':2,'means':[],'holder':'Ann','owner':'Cy'}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          {'team':[{'city':'A','x':null}]} | {'team':[{'city':'B'}]}
+          {'team':[{'city':'A','boss':{'city':'A','x':null}}]} | {'team':[{'city':'B'}]}
+          {'team':[{'city':'A'},{'city':'A','x':null}]} | {'team':[{'city':'A'}]}
+          {'chief':{'city':'A','x':null}} | {'city':'B','boss':{'city':'A'}}
+          """)
+  void aNullRefusesNoEdit(String before, String edited) throws Exception {
+    store(before);
+    User user = JSON.readValue(edited.replace('\'', '"'), User.class);
+    users.compute("a", (key, old) -> user);
+    assertThat(stored()).isEqualTo(edited);
   }
 
   @Test

@@ -440,7 +440,7 @@ class JobVerbsTest {
   @Test
   void aStoredScheduleWithAnOverlongStepKeepsRunning() throws Exception {
     queue.putRecurring("old", Schedule.every(HOUR), ANY);
-    kv.map("q/recurring/", Codec.utf8(), Codec.utf8())
+    kv.overlappingMap("q/recurring/", Codec.utf8(), Codec.utf8())
         .merge("old", "*/90 * * * * Z", (stored, cron) -> stored.replace("every PT1H", cron));
     try (Workers _ = queue.work(1, ran::add)) {
       for (int hours : List.of(1, 2)) {

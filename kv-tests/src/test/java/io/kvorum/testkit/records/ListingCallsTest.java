@@ -242,7 +242,7 @@ class ListingCallsTest {
   void prefixesOfTextKeysMergeByTheirRest() {
     KvMap<String, String> map = kv.map("m/", Codec.utf8(), Codec.utf8());
     Stream.of("a/1", "a/3", "bb/1", "bb/2", "c/0").forEach(key -> map.put(key, ""));
-    KvListing<String> merged = map.keys().underAny(List.of("bb/", "a/", "a/3", "a/"));
+    KvListing<String> merged = map.keys().underAny(List.of("bb/", "a/", "a/3/", "a/"));
 
     assertThat(merged.stream()).containsExactly("a/1", "bb/1", "bb/2", "a/3");
     assertThat(merged.count()).isEqualTo(4);

@@ -65,7 +65,7 @@ class MergedRemovalTest {
       map.put("a/1", "");
       group.node().close();
 
-      for (KvListing<String> keys : List.of(map.keys(), map.keys().underAny(List.of("a", "b")))) {
+      for (KvListing<String> keys : List.of(map.keys(), map.keys().underAny(List.of("a/", "b/")))) {
         assertThat(
                 timeOf(() ->
                     assertThatThrownBy(keys::removeAll).isInstanceOf(UnavailableException.class)))

@@ -334,7 +334,7 @@ class RemovalTest {
   void aWholeKeyBoundsAMergeAtItsPlace() {
     KvMap<Message, String> records = kv.map("m/", Codec.ofRecord(Message.class), Codec.utf8());
     KvMap<String, String> texts = kv.map("n/", Codec.utf8(), Codec.utf8());
-    List<String> rooms = List.of("a", "bb", "c");
+    List<String> rooms = List.of("a/", "bb/", "c/");
     for (int n = 0; n < 9; n++) {
       records.put(new Message(rooms.get(n % 3), n / 2), "");
       texts.put(rooms.get(n % 3) + n / 2, "");
@@ -349,7 +349,7 @@ class RemovalTest {
             assertThat(feed.from(all.get(i)).count()).isEqualTo(9 - i);
           }
         });
-    assertThat(texts.keys().underAny(rooms).to("b").stream()).containsExactly("a0", "a1", "a3");
+    assertThat(texts.keys().underAny(rooms).to("b").stream()).containsExactly("a/0", "a/1", "a/3");
   }
 
   private KvListing<?> beforeEachStep(IntConsumer action) {

@@ -904,7 +904,7 @@ class SchemaTest {
           seats.in(tx).put(new Seat("b", 2), Duration.ofHours(1));
           seats.in(tx).update("b", old -> new Seat("b", 3));
         });
-    var entries = kv.map("t/index/", Codec.bytes(), Codec.utf8());
+    var entries = kv.overlappingMap("t/index/", Codec.bytes(), Codec.utf8());
     assertThat(entries.entries().page(null, 9).items())
         .extracting(entry -> entries.expiryOf(entry.getKey()))
         .containsExactly(Optional.empty(), Optional.of(seats.expiryOf("b").orElseThrow()));

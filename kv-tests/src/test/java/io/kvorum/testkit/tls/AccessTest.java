@@ -144,6 +144,14 @@ class AccessTest {
           KvMirror<String, String> mirror = map.mirror(10, PATIENCE)) {
         mirror.await(writer.kv().guardedBy(lock).put(KEY, KEY).timestamp(), PATIENCE);
       }
+      writer.kv().map("m/", Codec.utf8(), Codec.utf8()).put("a", "");
+      writer.kv().counter("old/count").increment();
+      assertThat(map.size()).isOne();
+      assertThat(reader.kv().map("old/", Codec.utf8(), Codec.int64()).size()).isOne();
+      assertThatThrownBy(reader.kv().map("m", Codec.utf8(), Codec.utf8())::size)
+          .hasMessageContaining("lies within");
+      assertThatThrownBy(() -> reader.kv().counter("new").increment())
+          .hasMessageContaining(REFUSED);
       assertThat(reader.kv().get(KEY)).isEqualTo(KEY);
       try (KvSnapshot snapshot = reader.kv().snapshot()) {
         assertThat(n1.statistics().oldestSnapshot().orElseThrow().timestamp())

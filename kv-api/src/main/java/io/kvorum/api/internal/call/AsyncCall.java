@@ -12,6 +12,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T> {
 
   private final CompletableFuture<T> answer;
-  private final CompletableFuture<T> callbacks = new ManagedFuture<>();
+  private final CompletableFuture<T> callbacks;
   private final Executor callbackThreads;
 
   /** Completes normally with the answer. */
@@ -48,7 +49,12 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
   private final @Nullable AsyncCall<?> earlier;
 
   private AsyncCall(
-      CompletableFuture<T> answer, Executor callbackThreads, @Nullable AsyncCall<?> earlier) {
+      CompletableFuture<T> answer,
+      Executor callbackThreads,
+      @Nullable AsyncCall<?> earlier,
+      @Nullable UnaryOperator<Runnable> context) {
+    super(context);
+    this.callbacks = new ManagedFuture<>(context);
     this.answer = answer;
     this.callbackThreads = callbackThreads;
     this.earlier = earlier;
@@ -61,7 +67,15 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
    */
   public static <T extends @Nullable Object> CompletableFuture<T> of(
       CompletableFuture<T> answer, Executor callbackThreads) {
-    return new AsyncCall<>(answer, callbackThreads, null).start();
+    return of(answer, callbackThreads, null);
+  }
+
+  /** As {@link #of(CompletableFuture, Executor)}, with the context of {@link ManagedFuture}. */
+  public static <T extends @Nullable Object> CompletableFuture<T> of(
+      CompletableFuture<T> answer,
+      Executor callbackThreads,
+      @Nullable UnaryOperator<Runnable> context) {
+    return new AsyncCall<>(answer, callbackThreads, null, context).start();
   }
 
   /**
@@ -72,7 +86,8 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
       CompletableFuture<T> extend(
           CompletableFuture<S> call, Function<CompletableFuture<S>, CompletableFuture<T>> stages) {
     return call instanceof AsyncCall<S> own
-        ? new AsyncCall<T>(stages.apply(own.answer), own.callbackThreads, own.earlier).start()
+        ? new AsyncCall<T>(stages.apply(own.answer), own.callbackThreads, own.earlier, own.context)
+            .start()
         : stages.apply(call);
   }
 
@@ -84,7 +99,8 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
       CompletableFuture<T> extendWithCodec(
           CompletableFuture<S> call, Function<CompletableFuture<S>, CompletableFuture<T>> stages) {
     return call instanceof AsyncCall<S> own
-        ? new AsyncCall<T>(stages.apply(own.published()), own.callbackThreads, own).start()
+        ? new AsyncCall<T>(stages.apply(own.published()), own.callbackThreads, own, own.context)
+            .start()
         : stages.apply(call);
   }
 
@@ -101,7 +117,7 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
     var _ =
         answer.whenComplete((value, error) -> {
           answered.complete(true);
-          callbackThreads.execute(() -> runCallbacks(value, error));
+          inContext(callbackThreads).execute(() -> runCallbacks(value, error));
         });
     return this;
   }
@@ -248,7 +264,7 @@ public final class AsyncCall<T extends @Nullable Object> extends ManagedFuture<T
     if (!isPublished()) {
       return callbacks;
     }
-    CompletableFuture<T> done = new ManagedFuture<>();
+    CompletableFuture<T> done = new ManagedFuture<>(context);
     var _ =
         answer.handle((value, error) ->
             error == null ? done.complete(value) : done.completeExceptionally(error));

@@ -52,6 +52,16 @@ public final class RecordCodec<R extends Record> implements Codec<R> {
       return component;
     }
 
+    @SuppressWarnings("unchecked") // each codec keeps its type
+    Part withScale() {
+      Codec<?> plain = codec;
+      Codec<?> scaled =
+          plain instanceof RecordCodec<?> nested
+              ? nested.withScale()
+              : plain.equals(DecimalCodec.PLAIN) ? DecimalCodec.WITH_SCALE : plain;
+      return new Part(name, accessor, (Codec<Object>) scaled);
+    }
+
     boolean isNull(byte[] bytes) {
       return !accessor.getReturnType().isPrimitive()
           && Arrays.equals(bytes, RecordEncoder.lowest(codec));
@@ -139,6 +149,26 @@ public final class RecordCodec<R extends Record> implements Codec<R> {
           return constant;
         },
         Enum::name);
+  }
+
+  /** The codec that also writes the scale of its decimals; this one if it has none. */
+  public RecordCodec<R> withScale() {
+    List<Part> scaled = parts.stream().map(Part::withScale).toList();
+    return scaled.equals(parts) ? this : new RecordCodec<>(constructor, scaled);
+  }
+
+  /**
+   * Adds the index of each component under its name, such as "value.payer". The components of a
+   * nested record go by its index, as in "value.2.street", so that it can be renamed.
+   */
+  public void addPlaces(String record, Map<String, Integer> places) {
+    for (int i = 0; i < parts.size(); i++) {
+      places.put(record + "." + parts.get(i).name(), i);
+      Codec<?> codec = parts.get(i).codec();
+      if (codec instanceof RecordCodec<?> nested) {
+        nested.addPlaces(record + "." + i, places);
+      }
+    }
   }
 
   @Override

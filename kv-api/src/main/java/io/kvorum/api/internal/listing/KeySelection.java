@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.listing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
@@ -28,7 +29,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +56,9 @@ public record KeySelection(
   private static final int MAX_PREFIX_BYTES = 4 << 20;
 
   private static final int PREFIX_OVERHEAD = 8;
+
+  /** A letter, a mark that belongs to one, or a digit. */
+  private static final Pattern WORD_CHARACTER = Pattern.compile("[\\p{L}\\p{M}\\p{Nd}]");
 
   /** A replica compares each awaited range with each unapplied entry. More become one range. */
   private static final int MAX_AWAITED_RANGES = 1_000;
@@ -95,7 +101,7 @@ public record KeySelection(
     checkGiven(components);
     checkHasPrefixes("under");
     if (!hasComponents()) {
-      return under(List.of(wholeKey(format, components)), given);
+      return under(List.of(separated(components)), given);
     }
     byte[] encoded = encode(components, false);
     Map<Integer, Boolean> nulls = new HashMap<>(given.nulls);
@@ -121,7 +127,7 @@ public record KeySelection(
     Set<Boolean> lowest = new HashSet<>();
     for (Object value : values) {
       @Nullable Object[] one = {value};
-      byte[] encoded = hasComponents() ? encode(one, false) : wholeKey(format, one);
+      byte[] encoded = hasComponents() ? encode(one, false) : separated(one);
       tails.add(encoded);
       if (mayBeNull(encoded)) {
         lowest.add(value == null);
@@ -140,6 +146,42 @@ public record KeySelection(
     }
     return under(
         tails, new Given(given.components + 1, nulls, true, given.mayRepeat || repeats, false));
+  }
+
+  /* A key without components has nothing but a separator to tell "ann" from "anna". */
+  private byte[] separated(@Nullable Object[] components) {
+    byte[] key = wholeKey(format, components);
+    String text = new String(format.withoutPrefix(key), UTF_8);
+    if (!text.isEmpty()
+        && WORD_CHARACTER
+            .matcher(Character.toString(text.codePointBefore(text.length())))
+            .matches()) {
+      throw new InvalidArgumentException(
+          "under() and underAny() take the beginning of these keys, and one that ends with a letter"
+              + " or a digit would select longer names too. End it with a separator, as in"
+              + " \"ann/\", or call startingWith() if you want those names");
+    }
+    return key;
+  }
+
+  /** The keys whose whole text, or whose next component, begins with a text or with bytes. */
+  public KeySelection startingWith(Object beginning) {
+    Preconditions.notNull(beginning, "beginning");
+    @Nullable Object[] one = {beginning};
+    UnaryOperator<byte[]> start;
+    if (hasComponents()) {
+      byte[] whole = encode(one, false);
+      byte[] open = Arrays.copyOf(whole, whole.length - 2); // without the mark of its end
+      start = prefix -> KeyFormat.concat(prefix, open);
+    } else if (isTextOrBytes()) {
+      byte[] key = wholeKey(format, one);
+      start = prefix -> key;
+    } else {
+      throw new InvalidArgumentException(
+          "startingWith() needs keys encoded with Codec.ofRecord, utf8 or bytes");
+    }
+    return narrowed(
+        branch -> branch.range.intersection(KeyRange.prefix(start.apply(branch.prefix))));
   }
 
   /** The keys whose next component has these bytes, and is null. */
@@ -178,10 +220,11 @@ public record KeySelection(
 
   private void checkHasPrefixes(String call) {
     if (given.isBounded) {
-      throw new InvalidArgumentException(call + "() must be called before from() and to()");
+      throw new InvalidArgumentException(
+          call + "() must be called before from() and to(), and before startingWith()");
     } else if (hasComponents()) {
       return;
-    } else if (!format.codec().equals(Codec.utf8()) && !format.codec().equals(Codec.bytes())) {
+    } else if (!isTextOrBytes()) {
       throw new InvalidArgumentException(
           call
               + "() needs keys encoded with Codec.ofRecord, utf8 or bytes; use from()"
@@ -271,11 +314,13 @@ public record KeySelection(
 
   /** As {@link #beyond(byte[], boolean)}, with a bound for each prefix. */
   KeySelection beyond(UnaryOperator<byte[]> bound, boolean reverse) {
+    return narrowed(branch -> Ranges.beyond(branch.range, bound.apply(branch.prefix), reverse));
+  }
+
+  private KeySelection narrowed(Function<Branch, KeyRange> range) {
     List<Branch> rest = new ArrayList<>(branches.size());
     for (Branch branch : branches) {
-      rest.add(
-          new Branch(
-              branch.prefix, Ranges.beyond(branch.range, bound.apply(branch.prefix), reverse)));
+      rest.add(new Branch(branch.prefix, range.apply(branch)));
     }
     Given bounded = new Given(given.components, given.nulls, given.isMerged, given.mayRepeat, true);
     return new KeySelection(format, index, scope, rest, bounded, after);
@@ -473,6 +518,10 @@ public record KeySelection(
 
   private boolean hasComponents() {
     return index != null || format.codec() instanceof RecordCodec;
+  }
+
+  private boolean isTextOrBytes() {
+    return format.codec().equals(Codec.utf8()) || format.codec().equals(Codec.bytes());
   }
 
   private RecordCodec<?> records() {

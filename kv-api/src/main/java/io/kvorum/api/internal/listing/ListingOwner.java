@@ -26,6 +26,9 @@ public interface ListingOwner {
    */
   default void confirm(RangeReader reader, @Nullable KeyValue entry) {}
 
+  /** Throws if not all entries within the prefix may be removed. */
+  default void checkRemovable() {}
+
   /** Fetches the further keys that the removal of these entries will read, if that saves time. */
   default void prefetchRemovals(Transaction tx, Supplier<Stream<KeyValue>> entries) {}
 

@@ -8,7 +8,6 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingIndex;
-import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import java.util.ArrayList;
@@ -67,9 +66,8 @@ public record ListingRemoval(
   /* Without a filter, a listing of a whole map also holds whatever lies within its prefix. */
   private void checkNeighbours() {
     KeySelection keys = scan.keys();
-    byte[] prefix = keys.format().prefix();
-    if (filter == null && prefix.length > 0 && keys.range().equals(keys.format().range())) {
-      MapPrefixes.checkRemovable(owner.store(), prefix);
+    if (filter == null && keys.range().equals(keys.format().range())) {
+      owner.checkRemovable();
     }
   }
 

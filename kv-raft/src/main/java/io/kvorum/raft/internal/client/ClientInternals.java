@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
-import io.kvorum.api.internal.MapPrefixes;
+import io.kvorum.api.internal.Owners;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.raft.internal.client.group.GroupClient;
@@ -71,8 +71,8 @@ record ClientInternals(
   }
 
   @Override
-  public MapPrefixes mapPrefixes() {
-    return router.prefixes();
+  public Owners owners() {
+    return new OwnerCalls(client, router);
   }
 
   @Override

@@ -28,6 +28,7 @@ import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.client.group.GroupReads;
 import io.kvorum.raft.internal.client.group.GroupReads.Scan;
 import io.kvorum.raft.internal.client.group.GroupWrites;
+import io.kvorum.raft.internal.client.txn.CarriedBodies;
 import io.kvorum.raft.internal.client.txn.KeyOrder;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.group.AuditEvent;
@@ -105,7 +106,8 @@ public final class KvClient implements ReplicatedKv {
   private <T extends @Nullable Object> CompletableFuture<T> async(
       Call call, Supplier<CompletableFuture<T>> work) {
     return threads.handOver(
-        times.timeAsync(call, work, task -> threads.users(deadline()).execute(task)));
+        times.timeAsync(call, work, task -> threads.users(deadline()).execute(task)),
+        CarriedBodies.ofThisThread());
   }
 
   static <T> T await(CompletableFuture<T> answer, Deadline deadline) {
@@ -488,7 +490,9 @@ public final class KvClient implements ReplicatedKv {
 
   @Override
   public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
-    return threads.handOver(router.find(ReadKeys.of(range), options, check(range, options)));
+    return threads.handOver(
+        router.find(ReadKeys.of(range), options, check(range, options)),
+        CarriedBodies.ofThisThread());
   }
 
   long timestampOf(KeyRange range, ReadOptions options, Deadline deadline) {

@@ -10,12 +10,14 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.MapPrefixes;
 import io.kvorum.api.internal.time.SkippedTime;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.GroupClient;
+import io.kvorum.raft.internal.client.owners.OwnerRegister;
+import io.kvorum.raft.internal.client.owners.OwnerSweep;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.health.Observation;
+import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.group.read.NarrowTimestamp;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.ReadKind;
@@ -27,7 +29,9 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +58,12 @@ public final class Router implements TimestampSource {
   private final StoreId storeId;
   private final Transactions transactions;
   private final StoreLeases leases;
-  private final MapPrefixes prefixes;
+  private final OwnerRegister owners;
+  private final Map<OwnerCalls.Asked, CompletableFuture<Void>> admissions =
+      new ConcurrentHashMap<>();
+
+  /** For each register that this group keeps, the router that reaches all keys of its store. */
+  private final Map<OwnerRegister, Router> stores;
 
   /**
    * The router of one group alone.
@@ -78,7 +87,8 @@ public final class Router implements TimestampSource {
     this.skipped = skipped;
     this.oneRange = new OneRange(group, threads, scheduler, observation.counts());
     this.routes = oneRange;
-    this.prefixes = new MapPrefixes();
+    this.owners = new OwnerRegister(group, true, scheduler);
+    this.stores = new ConcurrentHashMap<>(Map.of(owners, this));
     this.storeId = storeId;
     this.transactions = new Transactions(this);
     this.leases = new StoreLeases(this);
@@ -93,7 +103,9 @@ public final class Router implements TimestampSource {
     this.skipped = alone.skipped;
     this.oneRange = alone.oneRange;
     this.routes = routes;
-    this.prefixes = storeId == alone.storeId ? alone.prefixes : new MapPrefixes();
+    this.owners =
+        storeId == alone.storeId ? alone.owners : new OwnerRegister(group, false, scheduler);
+    this.stores = alone.stores;
     this.storeId = storeId;
     this.transactions = new Transactions(this);
     this.leases = new StoreLeases(this);
@@ -106,7 +118,17 @@ public final class Router implements TimestampSource {
    *     store of its own
    */
   public Router following(RouteSource catalog, boolean isSameStore) {
-    return new Router(this, catalog, isSameStore ? storeId : storeId.sharded());
+    Router router = new Router(this, catalog, isSameStore ? storeId : storeId.sharded());
+    stores.put(router.owners, router);
+    return router;
+  }
+
+  /** One {@link OwnerSweep} of each register that this group keeps. Waits for other groups. */
+  public void sweepOwners(Duration notice, Duration timeout) {
+    TimeObservers untimed = new TimeObservers(scheduler);
+    stores.forEach((register, router) ->
+        new OwnerSweep(register, new KvClient(router, threads, untimed, timeout, null), scheduler)
+            .run(notice));
   }
 
   public KvClient client(Duration timeout) {
@@ -327,8 +349,12 @@ public final class Router implements TimestampSource {
     return leases;
   }
 
-  /** The prefixes of the maps that were created on this store. */
-  MapPrefixes prefixes() {
-    return prefixes;
+  OwnerRegister owners() {
+    return owners;
+  }
+
+  /** Those that are under way for asynchronous calls. */
+  Map<OwnerCalls.Asked, CompletableFuture<Void>> admissions() {
+    return admissions;
   }
 }

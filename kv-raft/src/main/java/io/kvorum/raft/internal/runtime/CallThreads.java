@@ -19,6 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -156,14 +157,21 @@ public final class CallThreads implements UserCode {
   }
 
   /** The future for the caller, whose dependents run on threads for user code. */
-  @SuppressWarnings("ReferenceEquality")
   public <T extends @Nullable Object> CompletableFuture<T> handOver(CompletableFuture<T> answer) {
+    return handOver(answer, null);
+  }
+
+  /** As {@link #handOver(CompletableFuture)}; a context wraps the tasks that run the dependents. */
+  @SuppressWarnings("ReferenceEquality")
+  public <T extends @Nullable Object> CompletableFuture<T> handOver(
+      CompletableFuture<T> answer, @Nullable UnaryOperator<Runnable> context) {
     ClassLoader loader = Daemons.taskLoader(scheduler.classLoader());
     return AsyncCall.of(
         answer,
         loader == scheduler.classLoader()
             ? this::runForUser
-            : task -> runForUser(Daemons.with(loader, task)));
+            : task -> runForUser(Daemons.with(loader, task)),
+        context);
   }
 
   /* After the node has closed there are no threads left, and few calls. */

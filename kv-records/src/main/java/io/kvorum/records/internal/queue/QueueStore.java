@@ -168,9 +168,9 @@ public final class QueueStore {
     this.name = name;
     this.settings = settings;
     schemaKey = Schema.key(name);
-    payloads = kv.map(name + "/" + JOB, Codec.utf8(), Codec.bytes());
+    payloads = kv.unregisteredMap(name + "/" + JOB, Codec.utf8(), Codec.bytes());
     deadLetters =
-        kv.map(
+        kv.unregisteredMap(
             name + "/" + DEAD,
             Codec.utf8(),
             Codec.of(StoredDeadLetter::bytes, StoredDeadLetter::parse));

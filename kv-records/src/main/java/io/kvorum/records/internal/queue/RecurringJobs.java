@@ -97,7 +97,7 @@ public final class RecurringJobs {
   public RecurringJobs(QueueStore queue) {
     this.queue = queue;
     definitions =
-        queue.kv.map(
+        queue.kv.unregisteredMap(
             queue.name + "/" + RECURRING,
             Codec.utf8(),
             Codec.of(Definition::bytes, Definition::parse));

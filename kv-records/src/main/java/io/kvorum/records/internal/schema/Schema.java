@@ -5,7 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.KeyOwner;
+import io.kvorum.api.internal.KeyOwner.Kind;
+import io.kvorum.api.internal.Owners;
+import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.records.Migration;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
@@ -94,12 +100,14 @@ public final class Schema {
    * @param ownsKeys whether the keys that exist without a schema may be taken over
    */
   public static Schema readOrCreate(
-      Transaction tx, String name, String kind, BooleanSupplier ownsKeys) {
+      ReplicatedKv kv, Transaction tx, String name, String kind, BooleanSupplier ownsKeys) {
     byte[] stored = tx.get(key(name));
     Schema schema;
     if (stored != null) {
       schema = parse(name, stored).checkOpen();
     } else if (tx.scan(allKeys(name), 1).isEmpty() || ownsKeys.getAsBoolean()) {
+      KeyOwner owner = new KeyOwner(kind.equals("table") ? Kind.TABLE : Kind.QUEUE, name + "/");
+      StoreInternals.of(kv).owners().admit(owner, Owners.Use.WRITE, ReadOptions.linearizable());
       Map<String, Object> json = new LinkedHashMap<>();
       json.put("format", PLAIN_FORMAT);
       json.put("id", UUID.randomUUID().toString());

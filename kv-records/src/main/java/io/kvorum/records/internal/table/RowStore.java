@@ -94,7 +94,7 @@ public final class RowStore {
     this.schema = schema;
     this.showKey = showKey;
     name = schema.lastSeen().name;
-    rawRows = kv.map(name + "/row/", Codec.bytes(), Codec.bytes());
+    rawRows = kv.unregisteredMap(name + "/row/", Codec.bytes(), Codec.bytes());
     rowPrefix = rawRows.prefix().getBytes(UTF_8);
     schemaKey = Schema.key(name);
   }

@@ -30,6 +30,7 @@ import io.kvorum.store.ArgumentChecks;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -296,6 +297,11 @@ public final class GroupWrites {
   private Submitter.Condition conditionOf(Request request) {
     int needed = request.level();
     return () -> level.obstacleTo(needed);
+  }
+
+  /** See {@link KnownLevel#obstacleTo}. */
+  public Optional<KvException> obstacleTo(int needed) {
+    return level.obstacleTo(needed);
   }
 
   /** Submits a batch of a lease, see {@link Submitter#lease}. */

@@ -37,6 +37,11 @@ public record CurrentTransaction(
     }
   }
 
+  /** Null if no body runs in this thread. */
+  static @Nullable CurrentTransaction innermost() {
+    return INNERMOST.get();
+  }
+
   /** Makes a call as if no body ran in this thread. */
   public static long outside(LongSupplier call) {
     CurrentTransaction body = INNERMOST.get();

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,10 @@ public final class DistributedTransaction extends TransactionAttempt {
   private final Snapshots snapshots;
   private final Ticker ticker;
 
-  private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
+  /** The {@link StoreReads} of other threads open parts too. */
+  private final SortedMap<String, OpenTransaction> parts =
+      new ConcurrentSkipListMap<>(Comparator.reverseOrder());
+
   private Map<String, List<byte[]>> expected = Map.of();
 
   private boolean isMistaken;
@@ -126,7 +130,7 @@ public final class DistributedTransaction extends TransactionAttempt {
     return isMistaken || parts.values().stream().anyMatch(OpenTransaction::hasRead);
   }
 
-  private OpenTransaction part(String group) {
+  private synchronized OpenTransaction part(String group) {
     return parts.computeIfAbsent(group, this::openPart);
   }
 

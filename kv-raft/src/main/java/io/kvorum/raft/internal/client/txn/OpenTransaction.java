@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -75,6 +76,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
   private final Predicate<KeyRange> isOfGroup;
   private final Ticker ticker;
 
+  /** Changes of its keys, and of those of {@link #deferred}, hold its monitor. */
   private final NavigableMap<byte[], Mutation> writes = new TreeMap<>(Arrays::compareUnsigned);
 
   private final EmptiedRanges emptied = new EmptiedRanges(writes);
@@ -102,7 +104,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
   private final TreeSet<byte[]> readKeys = new TreeSet<>(Arrays::compareUnsigned);
 
   /** The keys of {@link StoreReads}. They take no room from the calls of the transaction. */
-  private final Set<byte[]> storeKeys = new TreeSet<>(Arrays::compareUnsigned);
+  private final Set<byte[]> storeKeys = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
 
   private final ReadRanges readRanges = new ReadRanges();
   private TailView pending = TailView.EMPTY;
@@ -198,16 +200,22 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
     return pending.has(key);
   }
 
+  /** For any thread, as {@link #firstWritten} and the note of a key's store read are. */
   boolean hasWritten(byte[] key) {
-    return writes.containsKey(key) || deferred.containsKey(key);
+    synchronized (writes) {
+      return writes.containsKey(key) || deferred.containsKey(key);
+    }
   }
 
   /** The first key of a range with an own write, and the first with an update, as far as any. */
-  Stream<byte[]> firstWritten(KeyRange range, boolean reverse) {
-    return Stream.of(writes, deferred)
-        .map(own -> Ranges.within(own, range))
-        .filter(own -> !own.isEmpty())
-        .map(own -> reverse ? own.lastKey() : own.firstKey());
+  List<byte[]> firstWritten(KeyRange range, boolean reverse) {
+    synchronized (writes) {
+      return Stream.of(writes, deferred)
+          .map(own -> Ranges.within(own, range))
+          .filter(own -> !own.isEmpty())
+          .map(own -> reverse ? own.lastKey() : own.firstKey())
+          .toList();
+    }
   }
 
   void noteStoreRead(byte[] key) {
@@ -509,7 +517,9 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
     if (update.kind().isNumeric() && !knows(key)) {
       checkRoom(1, key.length + Long.BYTES);
       replaced.keep(key);
-      deferred.computeIfAbsent(key, first -> new ArrayList<>()).add(update);
+      synchronized (writes) {
+        deferred.computeIfAbsent(key, first -> new ArrayList<>()).add(update);
+      }
       deferredCount++;
       bytes += key.length + Long.BYTES;
       return true;
@@ -635,7 +645,10 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
   }
 
   private void dropUpdates(byte[] key) {
-    List<Update> dropped = deferred.remove(key);
+    List<Update> dropped;
+    synchronized (writes) {
+      dropped = deferred.remove(key);
+    }
     if (dropped != null) {
       deferredCount -= dropped.size();
       bytes -= (long) dropped.size() * (key.length + Long.BYTES);
@@ -831,7 +844,9 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
     checkRoom(earlier == null ? 1 : 0, size - freed);
     replaced.keep(mutation.key());
     replacedCopies.keep(mutation.key());
-    var _ = writes.put(mutation.key(), mutation);
+    synchronized (writes) {
+      var _ = writes.put(mutation.key(), mutation);
+    }
     if (values(mutation) > 0) {
       emptied.filled(mutation.key());
     }

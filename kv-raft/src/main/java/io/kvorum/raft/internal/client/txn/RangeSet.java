@@ -9,14 +9,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A union of key ranges that grows. */
+/** A union of key ranges that grows. Its methods are thread-safe. */
 final class RangeSet {
 
   /** The end of each range by its start. No two of them touch. */
   final NavigableMap<byte[], byte[]> ends = new TreeMap<>(Arrays::compareUnsigned);
 
   /** The range that holds a key; null if none does. */
-  Map.@Nullable Entry<byte[], byte[]> around(byte[] key) {
+  synchronized Map.@Nullable Entry<byte[], byte[]> around(byte[] key) {
     Map.Entry<byte[], byte[]> below = ends.floorEntry(key);
     return below != null && Arrays.compareUnsigned(key, below.getValue()) < 0 ? below : null;
   }
@@ -25,7 +25,7 @@ final class RangeSet {
     return Objects.requireNonNullElse(range.start(), new byte[0]);
   }
 
-  void add(byte[] from, byte[] to) {
+  synchronized void add(byte[] from, byte[] to) {
     if (Arrays.compareUnsigned(from, to) >= 0) {
       return;
     }

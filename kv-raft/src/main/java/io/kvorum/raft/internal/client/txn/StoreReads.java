@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reads that a body makes through the store instead of its {@link io.kvorum.api.Transaction}.
- * They join the transaction's read set, and are refused if they would miss one of its writes. For
- * the body's thread, except for a {@link Scan} and the further pages of a listing.
+ * They join the transaction's read set, and are refused if they would miss one of its writes. Other
+ * threads read too, for {@link CarriedBodies} and for the further pages of a listing. No read joins
+ * after {@link #end}.
  */
 public final class StoreReads {
 
@@ -74,9 +75,8 @@ public final class StoreReads {
   private final TransactionAttempt run;
   private final boolean isPinned;
   private final Queue<ScanProgress> scans = new ConcurrentLinkedQueue<>();
-  private final Queue<byte[]> keysOfOtherThreads = new ConcurrentLinkedQueue<>();
   private final Deque<Listing> listings = new ConcurrentLinkedDeque<>(); // the newest first
-  private boolean hasKeys;
+  private volatile boolean hasKeys;
   private volatile boolean hasEnded;
 
   StoreReads(TransactionAttempt run, boolean isPinned) {
@@ -114,9 +114,11 @@ public final class StoreReads {
 
   /* Those of the body that runs in this thread, if it must check a read with these options. */
   private static @Nullable StoreReads ofCaller(StoreId store, ReadOptions options) {
-    TransactionAttempt run =
-        ReadKind.of(options) == ReadKind.DEFAULT ? CurrentTransaction.transactionOf(store) : null;
-    return run == null ? null : run.storeReads();
+    if (ReadKind.of(options) != ReadKind.DEFAULT) {
+      return null;
+    }
+    TransactionAttempt run = CurrentTransaction.transactionOf(store);
+    return run == null ? CarriedBodies.of(store) : run.storeReads();
   }
 
   /* As ofCaller, for a further page of a listing, which any thread may read. */
@@ -140,7 +142,10 @@ public final class StoreReads {
     return reads == null || range.isEmpty() ? null : reads.scan(range, reverse, options);
   }
 
-  private ReadOptions read(byte[] key) {
+  private synchronized ReadOptions read(byte[] key) {
+    if (hasEnded) {
+      return DefaultRead.OPTIONS;
+    }
     refuseIfWritten(key);
     return note(key);
   }
@@ -159,13 +164,11 @@ public final class StoreReads {
   }
 
   /* A listing through an index fetches its values by key. */
-  private void readInListing(List<byte[]> keys, long timestamp) {
+  private synchronized void readInListing(List<byte[]> keys, long timestamp) {
     for (byte[] key : keys) {
       Listing listing = listingOf(KeyRange.only(key), timestamp);
-      if (listing != null && isInBodysThread()) {
-        var _ = listing.followsWrites() ? read(key) : note(key);
-      } else if (listing != null) {
-        keysOfOtherThreads.add(key);
+      if (listing != null && !hasEnded) {
+        var _ = listing.followsWrites() && isInBodysThread() ? read(key) : note(key);
       }
     }
   }
@@ -174,7 +177,10 @@ public final class StoreReads {
     return Thread.currentThread() == bodysThread;
   }
 
-  private @Nullable Scan scan(KeyRange range, boolean reverse, ReadOptions options) {
+  private synchronized @Nullable Scan scan(KeyRange range, boolean reverse, ReadOptions options) {
+    if (hasEnded) {
+      return null;
+    }
     boolean followsWrites = true;
     if (options instanceof ReadOptions.At at) {
       Listing listing = listingOf(range, at.timestamp());
@@ -190,9 +196,8 @@ public final class StoreReads {
             ReadKind.of(options) == ReadKind.DEFAULT ? optionsFor(range) : options,
             followsWrites ? firstWritten(range, reverse) : null);
     scans.add(scan.progress);
-    if (isInBodysThread()) { // no key of a map begins with FF
-      run.listed.add(RangeSet.startOf(range), requireNonNullElse(range.end(), new byte[] {-1}));
-    }
+    // No key of a map begins with FF.
+    run.listed.add(RangeSet.startOf(range), requireNonNullElse(range.end(), new byte[] {-1}));
     return scan;
   }
 
@@ -206,7 +211,7 @@ public final class StoreReads {
 
   private byte @Nullable [] firstWritten(KeyRange range, boolean reverse) {
     return run.partsFor(range).entrySet().stream()
-        .flatMap(piece -> piece.getValue().firstWritten(piece.getKey(), reverse))
+        .flatMap(piece -> piece.getValue().firstWritten(piece.getKey(), reverse).stream())
         .min(order(reverse))
         .orElse(null);
   }
@@ -230,14 +235,17 @@ public final class StoreReads {
     return DefaultRead.OPTIONS;
   }
 
+  boolean hasEnded() {
+    return hasEnded;
+  }
+
   boolean isEmpty() {
     return !hasKeys && scans.isEmpty();
   }
 
   /** The body has ended, so it cannot depend on what its scans find from now on. */
-  void end() {
+  synchronized void end() {
     hasEnded = true;
-    keysOfOtherThreads.forEach(this::note);
     for (ScanProgress scan : scans) {
       for (ReadRanges.Range passed : scan.passed()) {
         run.partsFor(passed.keys())

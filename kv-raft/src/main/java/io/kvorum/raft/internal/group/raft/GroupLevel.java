@@ -266,12 +266,16 @@ public final class GroupLevel implements KnownLevel {
                     .await(news, isDue ? SOON_NANOS : PERIOD_NANOS, this::poll));
   }
 
-  /* The level to which the answers of the last round let the group rise. */
+  /*
+   * The level to which the answers of the last round let the group rise. A new group passes the
+   * floor in one step if it can, so that its first write has all features.
+   */
   private int target() {
+    int ofAll = offers.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
     if (!has(floor)) {
-      return below(floor).isEmpty() ? floor : reached;
+      return below(floor).isEmpty() ? Math.max(floor, ofAll) : reached;
     }
-    return offers.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
+    return ofAll;
   }
 
   private boolean isDue() {

@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.group.GroupOutcomes;
 import io.kvorum.raft.internal.client.group.GroupWrites;
 import io.kvorum.raft.internal.client.group.LargeReads;
+import io.kvorum.raft.internal.client.owners.OwnerSweep;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.group.blob.BlobReplicator;
 import io.kvorum.raft.internal.group.blob.BlobSource;
@@ -58,6 +59,7 @@ import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.runtime.Watchdog;
+import io.kvorum.raft.internal.runtime.Worker;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.store.MemoryBudget;
 import java.io.IOException;
@@ -100,6 +102,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   private final ServerStop stop;
   private final Closer opened;
   private final Maintenance maintenance;
+  private final Worker ownerSweeps;
   private final DivergenceCheck divergence;
   private final PeerLinks links;
   private final Scheduler scheduler;
@@ -226,6 +229,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         ReplicaDisk.of(
             context, state, handle, writeSide.submitter, memberSide.leadership, progress);
     this.maintenance = newMaintenance();
+    this.ownerSweeps = opened.add(scheduler.worker(this::sweepOwners));
     this.divergence = newDivergenceCheck();
     this.caughtUp =
         new CaughtUp(
@@ -292,6 +296,19 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         readSide.watches::haveReached,
         state.events()::broken,
         context.scheduler());
+  }
+
+  /* A replica that does not lead looks again soon, so that a new leader waits no whole period. */
+  private void sweepOwners() {
+    boolean leads = server.isReadyLeader();
+    ownerSweeps.startAfter((leads ? OwnerSweep.PERIOD : OwnerSweep.NOTICE).toNanos());
+    try {
+      if (leads) {
+        router.sweepOwners(OwnerSweep.NOTICE, context.settings().requestTimeout());
+      }
+    } catch (KvException | IllegalStateException e) {
+      scheduler.reportStep(e);
+    }
   }
 
   private DivergenceCheck newDivergenceCheck() {
@@ -385,6 +402,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     writeSide.founding.start();
     memberSide.start();
     maintenance.start();
+    ownerSweeps.startAfter(OwnerSweep.NOTICE.toNanos());
     disk.start(scheduler);
     progress.start();
     context.blobRepair().add(context.group().cluster(), readSide.groupBlobs);

@@ -130,6 +130,7 @@ record Authorization(Identities members, Identities nodes) {
             || (request instanceof Request.Staged staged && !staged.ofMove())
             || request instanceof Request.Fence
             || request instanceof Request.Lease
+            || request instanceof Request.ChangeOwners
             || request instanceof Request.Upload
             || request instanceof Request.UploadParts
             || (request instanceof Request.FinishUpload finish && finish.move() == 0)

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
@@ -21,6 +23,7 @@ import io.kvorum.raft.internal.net.rpc.RpcServer;
 import io.kvorum.raft.internal.net.tls.Dialling;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -33,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +94,35 @@ final class RoundTripsTest {
               .filteredOn(kind -> kind != CallProto.KindCase.TIME)
               .hasSizeBetween(1, 20)
               .containsOnly(CallProto.KindCase.EVENTS);
+        } finally {
+          relay.shutdownNow();
+        }
+      }
+    }
+  }
+
+  record Price(BigDecimal amount) {}
+
+  @Test
+  void afterItsFirstWriteAMapAsksNoMoreThanTheStoreDoes() throws IOException {
+    try (KvNode node = KvNode.builder().dataDir(folder).requestTimeout(PATIENCE).start()) {
+      String address = Objects.requireNonNull(node.members().get("n1")).address();
+      try (PeerLinks links =
+          PeerLinks.to(address, null, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
+        Server relay = relay(address, links);
+        List<String> seeds = List.of("127.0.0.1:" + relay.getPort());
+        try (RemoteCluster cluster =
+            new RemoteCluster(seeds, Dialling.PLAIN, PATIENCE, false, Scheduler.SYSTEM)) {
+          Supplier<KvMap<Integer, Price>> prices =
+              () -> cluster.kv(null).map("prices/", Codec.int32(), Codec.ofRecord(Price.class));
+          Price price = new Price(new BigDecimal("1.50"));
+          long index = prices.get().put(0, price).position().index();
+          calls.clear();
+          for (int i = 1; i <= 5; i++) {
+            assertThat(prices.get().put(i, price).position().index()).isEqualTo(index + i);
+            assertThat(prices.get().get(i)).isEqualTo(price);
+          }
+          assertThat(calls).containsOnly(CallProto.KindCase.GET).hasSize(5);
         } finally {
           relay.shutdownNow();
         }

@@ -50,7 +50,6 @@ final class GroupLevelTest {
   private Optional<String> leader = Optional.of("n1");
   private GroupLevel level = of(FeatureLevel.FLOOR, GroupLevel.Limit.NONE);
 
-  /* No level lies above today's floor, so a lower floor stands for the next release. */
   private GroupLevel of(int floor, GroupLevel.Limit limit) {
     return new GroupLevel(
         "n1",
@@ -149,6 +148,25 @@ final class GroupLevelTest {
             e -> assertThat(e.members()).containsExactly("n2", "n3"));
     List.of("n2", "n3").forEach(peer -> answers(peer, THIS_RELEASE));
     assertThat(levelAfterAWhile()).isEqualTo(5);
+  }
+
+  @Test
+  void aNewGroupOfThisReleasePassesTheFloorInOneEntry() {
+    answers("n2", THIS_RELEASE);
+    long before = store.appliedPosition().index();
+    level.start();
+    assertThat(levelAfterAWhile()).isEqualTo(FeatureLevel.NEWEST);
+    assertThat(store.appliedPosition().index()).isEqualTo(before + 1);
+  }
+
+  @Test
+  void aMemberOfTheLastReleaseKeepsItsGroupAtTheFloor() {
+    holds("n2", 5, 5);
+    level.start();
+    assertThat(levelAfterAWhile()).isEqualTo(5);
+    assertThat(level.obstacles()).isEqualTo("n2 runs an older version");
+    answers("n2", THIS_RELEASE);
+    assertThat(levelAfterAWhile()).isEqualTo(6);
   }
 
   @Test

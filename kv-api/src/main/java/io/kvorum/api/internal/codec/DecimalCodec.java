@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api;
+package io.kvorum.api.internal.codec;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -11,19 +13,25 @@ import java.util.Arrays;
  * Implementation notes. A number other than zero is 0.DIGITS times ten to the exponent, where the
  * first and the last digit are not 0.
  *
- *   decimal  := negative | 80 | positive
+ *   decimal  := negative | 80 | positive | scaled
  *   positive := 81  int32 exponent  ASCII digits  2E
  *   negative := the bytes of its absolute value, with all bits inverted
+ *   scaled   := 82  int32 scale  the unscaled value in two's complement
  *
- * The last byte is lower than any digit, so that inverting the bits also inverts the order.
+ * The last byte is lower than any digit, so that inverting the bits also inverts the order. A value
+ * is scaled only if it would decode with another scale otherwise. Releases before 0.12 refuse it.
  */
 
 /** See {@link Codec#decimal}. */
-enum DecimalCodec implements Codec<BigDecimal> {
-  INSTANCE;
+public enum DecimalCodec implements Codec<BigDecimal> {
+  /** Writes equal numbers alike, and in their order. It reads the bytes of both codecs. */
+  PLAIN,
+  /** For the values of a map. */
+  WITH_SCALE;
 
   private static final byte ZERO = (byte) 0x80;
   private static final byte POSITIVE = (byte) 0x81;
+  private static final byte SCALED = (byte) 0x82;
   private static final byte END = '.';
   private static final int HEAD = 1 + Integer.BYTES;
 
@@ -32,6 +40,17 @@ enum DecimalCodec implements Codec<BigDecimal> {
 
   @Override
   public byte[] encode(BigDecimal value) {
+    byte[] plain = plain(value);
+    return this == PLAIN || ofPlain(plain).scale() == value.scale() ? plain : scaled(value);
+  }
+
+  private static byte[] scaled(BigDecimal value) {
+    byte[] unscaled = value.unscaledValue().toByteArray();
+    ByteBuffer out = ByteBuffer.allocate(HEAD + unscaled.length);
+    return out.put(SCALED).putInt(value.scale()).put(unscaled).array();
+  }
+
+  private static byte[] plain(BigDecimal value) {
     if (value.signum() == 0) {
       return new byte[] {ZERO};
     }
@@ -52,11 +71,23 @@ enum DecimalCodec implements Codec<BigDecimal> {
 
   @Override
   public BigDecimal decode(byte[] bytes) {
+    if (bytes.length <= HEAD || bytes[0] != SCALED) {
+      return ofPlain(bytes);
+    }
+    BigInteger unscaled = new BigInteger(bytes, HEAD, bytes.length - HEAD);
+    BigDecimal value = new BigDecimal(unscaled, ByteBuffer.wrap(bytes).getInt(1));
+    if (!Arrays.equals(WITH_SCALE.encode(value), bytes)) {
+      throw notADecimal();
+    }
+    return value;
+  }
+
+  private static BigDecimal ofPlain(byte[] bytes) {
     BigDecimal value = BigDecimal.ZERO;
     if (bytes.length > HEAD + 1) {
       value = bytes[0] == POSITIVE ? positive(bytes) : positive(inverted(bytes)).negate();
     }
-    if (!Arrays.equals(encode(value), bytes)) {
+    if (!Arrays.equals(plain(value), bytes)) {
       throw notADecimal();
     }
     return value.scale() < 0 && value.scale() >= -MAX_RESTORED_ZEROS ? value.setScale(0) : value;
