@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import io.kvorum.records.internal.table.MigrationLinks;
+import io.kvorum.records.internal.table.Succession;
+import io.kvorum.records.internal.table.PhaseCheck;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -72,9 +77,9 @@ import org.jspecify.annotations.Nullable;
  * several calls atomic.
  *
  * <p><b>Fields</b> may be strings, booleans, primitive and boxed numbers, {@code BigDecimal},
- * {@code BigInteger}, {@code UUID}, {@code byte[]}, enums and the value types of {@code java.time};
- * nested records; and {@code Optional}, {@code List}, {@code Set} and {@code Map} of these. Set
- * elements and map keys must be scalar. A record cannot be generic, recursive or polymorphic. Any
+ * {@code BigInteger}, {@code UUID}, {@code URI}, {@code Currency}, {@code byte[]}, enums and the value types of {@code java.time};
+ * nested records and sealed interfaces of records; and {@code Optional}, {@code List}, {@code Set} and {@code Map} of these. Set
+ * elements and map keys must be scalar. A type cannot be generic or recursive. The cases of a sealed interface are stored by their simple names, which must differ. Any
  * field but the key may be null; a null {@code Optional} is read as empty. Collections are read as
  * unmodifiable. Text must be valid Unicode. {@code substring} can cut an emoji in half, and such a
  * row is refused with an {@link InvalidArgumentException} that names the field. Cut text at {@link
@@ -100,7 +105,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If it moves the line to another field or map key, the write is refused.
  * </ul>
  *
- * <p>A row that this version cannot read, such as one with an unknown enum constant, causes a
+ * <p>A row that this version cannot read, such as one with an unknown enum constant or case, causes a
  * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws. The same
  * holds for a row that a write from outside the table has damaged. {@link #remove} deletes such a
  * row; run {@code kv tables repair} afterwards.
@@ -142,7 +147,8 @@ public final class Table<K, R extends Record> {
       RowCodec<R> codec,
       KvMap<K, R> rows,
       Map<String, DeclaredIndex> indexes,
-      @Nullable Migration migration) {
+      @Nullable Migration migration,
+ PhaseCheck phase) {
 
     TypedRows<R> typed() {
       return new TypedRows<>(store, keys, codec);
@@ -155,9 +161,14 @@ public final class Table<K, R extends Record> {
       Function<? super S, ? extends R> forward,
       Function<? super R, ? extends S> backward) {
 
+    /** Unlike a call of the old table, this does not wait for the new one. */
+    RowStore store() {
+      return table.opening.get().store;
+    }
+
     Migration migrationTo(TypedRows<R> target) {
       return new TableMigration(
-          new RowMapping<>(table.opened().typed(), target, forward, backward, true));
+          new RowMapping<>(table.opening.get().typed(), target, forward, backward, true));
     }
   }
 
@@ -165,16 +176,15 @@ public final class Table<K, R extends Record> {
   private final @Nullable Transaction transaction;
   private final @Nullable ReadOptions view;
 
-  /** Shared with the {@link RowStore}, which may not exist yet when a migration is declared. */
-  private final Map<String, Supplier<TwinRows<?, ?>>> twins;
+  private final MigrationLinks links;
 
   private Table(
       Opening<Opened<K, R>> opening,
-      Map<String, Supplier<TwinRows<?, ?>>> twins,
+      MigrationLinks links,
       @Nullable Transaction transaction,
       @Nullable ReadOptions view) {
     this.opening = opening;
-    this.twins = twins;
+    this.links = links;
     this.transaction = transaction;
     this.view = view;
   }
@@ -204,7 +214,7 @@ public final class Table<K, R extends Record> {
     if (opening.isRecent()) {
       opened().store.schema.requireCurrent(transaction);
     }
-    return new Table<>(opening, twins, transaction, null);
+    return new Table<>(opening, links, transaction, null);
   }
 
   /**
@@ -215,7 +225,7 @@ public final class Table<K, R extends Record> {
    */
   public Table<K, R> with(ReadOptions options) {
     var _ = rows().with(options);
-    return new Table<>(opening, twins, null, options);
+    return new Table<>(opening, links, null, options);
   }
 
   /**
@@ -472,6 +482,8 @@ public final class Table<K, R extends Record> {
    * step commits after its timeout. They are skipped, with a warning in the log, if the store no
    * longer knows the outcome of that step. A crash after the commit skips them too.
    *
+   * <p>The name follows the rows through a {@link Migration}, and back.
+   *
    * <p>The progress is stored under {@code TABLE/backfill/}. So {@code kv export}, {@code kv undo},
    * a move to another group and the deletion of the table all include it; a file of {@code kv
    * tables export} does not. An undo may put some rows back while it keeps newer ones. The stored
@@ -516,7 +528,7 @@ public final class Table<K, R extends Record> {
    */
   public Migration migration() {
     refuseView();
-    Migration migration = opened().migration;
+    Migration migration = opening.get().migration;
     if (migration == null || transaction != null) {
       throw new IllegalStateException(
           "call migration() on a table that is declared with migratedFrom, and not on in(tx)");
@@ -538,19 +550,45 @@ public final class Table<K, R extends Record> {
 
   /**
    * Waits until a table from {@link Builder#openInBackground} is open. With a wait of zero, this is
-   * a readiness check. Once a table is open, the call always returns at once.
+   * a readiness check. Once the call has returned, it always returns at once.
+   *
+   * <p>For any table, the call also fails while the phase of a {@link Migration} does not fit this
+   * instance: if the table that it {@linkplain Builder#usesNewTable uses} lacks rows, or if it cannot
+   * write because it does not declare a running migration. The phase is read again at least every ten
+   * seconds. {@link #migration} works meanwhile.
    *
    * @param wait from zero to a day
    * @throws UnavailableException with the reason: after the wait, or at once if the store has
-   *     refused the table's definition
+   *     refused the table's definition, or the phase does not fit
    * @since 0.6
    */
   public void awaitOpen(Duration wait) {
-    opening.await(wait);
+    opening.await(wait).phase.requirePassed();
+  }
+
+  /**
+   * Reads the store, and returns why this instance cannot use the table now; empty if it can. Unlike
+   * {@link #awaitOpen}, this also shows a phase of a {@link Migration} that has begun since the
+   * instance started. Report it, but do not let it end readiness: it would end that of all instances
+   * at once.
+   *
+   * @since 0.12
+   */
+  public Optional<String> problem() {
+    try {
+      opening.get().phase.check();
+      return Optional.empty();
+    } catch (SchemaException refusal) {
+      return Optional.of(String.valueOf(refusal.getMessage()));
+    }
   }
 
   private Opened<K, R> opened() {
-    return opening.get();
+    Opened<K, R> table = opening.get();
+    if (table.store.awaitsDeclaration()) {
+      links.awaitExpected();
+    }
+    return table;
   }
 
   private KvMap<K, R> rows() {
@@ -648,7 +686,7 @@ public final class Table<K, R extends Record> {
    * The definition of a table. Not thread-safe.
    *
    * <p>A field of a nested record is named by its path, such as {@code "address.city"}. For records
-   * in a list or map, the path is that of the collection: {@code "lines.price"}.
+   * in a list or map, the path is that of the collection: {@code "lines.price"}. A path leads through a sealed interface by the name of a case: {@code "payment.Card.number"}.
    */
   public static final class Builder<K, R extends Record> {
 
@@ -659,7 +697,22 @@ public final class Table<K, R extends Record> {
     private final Binder binder;
     private final Map<String, Declaration> indexes = new LinkedHashMap<>();
 
+    private final Set<String> replaced = new LinkedHashSet<>();
     private @Nullable Source<?, R> source;
+    private Use use = Use.UNDECLARED;
+
+    /** The table of a migration that a release uses, with the phase that it needs in a new store. */
+    private enum Use {
+      OLD_TABLE(Migration.Phase.DECLARED),
+      NEW_TABLE(Migration.Phase.COMPLETE),
+      UNDECLARED(Migration.Phase.READY);
+
+      final Migration.Phase inNewStore;
+
+      Use(Migration.Phase inNewStore) {
+        this.inNewStore = inNewStore;
+      }
+    }
 
     private record Declaration(boolean isUnique, List<String> fields) {}
 
@@ -679,6 +732,8 @@ public final class Table<K, R extends Record> {
       binder = other.binder.copy();
       indexes.putAll(other.indexes);
       source = other.source;
+ use = other.use;
+ replaced.addAll(other.replaced);
     }
 
     /**
@@ -706,6 +761,8 @@ public final class Table<K, R extends Record> {
      *       a read. Changing the row's expiry, or another field of the index, rewrites all entries
      *       of the row.
      * </ul>
+     *
+     * <p><b>Sealed interfaces.</b> The field {@code "payment"} indexes the case, by its name. Select a case by its class: {@code under(Card.class)}. The field {@code "payment.Card.number"} is null in the rows of other cases. A {@code URI} is indexed by its exact text, and a {@code Currency} by its code.
      *
      * <p><b>Letter case.</b> {@code "lower(email)"} and {@code "lower(tags[])"} ignore the letter
      * case of a string, also in the values for {@link Table#getBy} and in the bounds of a listing.
@@ -757,7 +814,7 @@ public final class Table<K, R extends Record> {
      * Declares that a field had another name in earlier versions. Stored rows keep the first name,
      * and neither name can be given to another field.
      *
-     * <p>If a record gains a field and lacks a stored field of the same type, {@code open} throws
+     * <p>If a record gains a field and lacks a stored field of any type, {@code open} throws
      * {@link SchemaException} until the stored field is declared as renamed or {@linkplain #removed
      * removed}. This holds for {@code Optional} fields, and for queues, too.
      *
@@ -775,7 +832,7 @@ public final class Table<K, R extends Record> {
     /**
      * Declares that earlier versions have a field that this version lacks. Stored values stay, for
      * a rollback; only a list element that this version edits, or a record that it moves, gets the
-     * default. The values return if the name is used again.
+     * default. The values return if the name is used again. The schema stores the removal, so later versions may add fields without this declaration.
      *
      * @param defaultValue the field's value in the rows that this version creates: a scalar, null
      *     or an empty collection. A field that has a default keeps it
@@ -789,6 +846,8 @@ public final class Table<K, R extends Record> {
      * Declares that this table takes over the rows of another table of the same store, see {@link
      * Migration}. The first such {@code open} must create this table. Both mappings must be pure
      * functions, and the same in all instances. The keys of the two rows must map to each other.
+     *
+     * <p>If the {@code open} of {@code old} has created the old table, and nobody has written it, the migration needs no call. It begins in the phase {@code READY}, unless {@link #usesOldTable} or {@link #usesNewTable} says which table the release needs.
      *
      * <p>The two mappings together must not change an old row. To drop a field, declare it as
      * {@linkplain #removed removed} in the old record. To ignore a difference, such as the scale of
@@ -812,6 +871,47 @@ public final class Table<K, R extends Record> {
               Preconditions.notNull(old, "old"),
               Preconditions.notNull(forward, "forward"),
               Preconditions.notNull(backward, "backward"));
+      return this;
+    }
+
+    /**
+     * Declares that this release uses the old table of its {@linkplain #migratedFrom migration}. If
+     * that table lacks rows, {@link #open} throws {@link SchemaException}, and a table from {@link
+     * #openInBackground} fails {@link Table#awaitOpen}.
+     *
+     * @since 0.12
+     */
+    public Builder<K, R> usesOldTable() {
+      use = Use.OLD_TABLE;
+      return this;
+    }
+
+    /**
+     * As {@link #usesOldTable}, for a release that uses this table. In a store that has never had
+     * the old table, the migration is complete at once.
+     *
+     * @since 0.12
+     */
+    public Builder<K, R> usesNewTable() {
+      use = Use.NEW_TABLE;
+      return this;
+    }
+
+    /**
+     * Names the tables that held these rows in earlier releases: all of them, also those of earlier
+     * migrations. If the store has one of them, and its migration is not complete, {@link #open}
+     * throws {@link SchemaException} and changes nothing. The migrations that this release declares
+     * with {@link #migratedFrom} are exempt.
+     *
+     * @since 0.12
+     */
+    public Builder<K, R> replaces(String... formerTables) {
+      for (String former : Preconditions.notNull(formerTables, "formerTables")) {
+        if (Arguments.name(former).equals(name)) {
+          throw new InvalidArgumentException("table \"" + name + "\" cannot replace itself");
+        }
+        replaced.add(former);
+      }
       return this;
     }
 
@@ -855,31 +955,46 @@ public final class Table<K, R extends Record> {
      *
      * @param wait how long to wait for the store's first answer, as when the other nodes are still
      *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}
-     * @throws SchemaException if the record, the key or an index does not fit the stored schema
+     * @throws SchemaException if the record, the key or an index does not fit the stored schema; or as {@link #replaces} and {@link #usesOldTable} say
      * @throws DuplicateKeyException if the rows violate a new unique index, which is then dropped
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist; or if
      *     the constructor changes a stored value that a new index covers, which is then dropped
      */
     public Table<K, R> open(ReplicatedKv kv, Duration wait) {
-      Map<String, Supplier<TwinRows<?, ?>>> twins = new ConcurrentHashMap<>();
-      return new Table<>(Opening.done(open(kv, wait, twins)), twins, null, null);
+      checkUse();
+      MigrationLinks links = new MigrationLinks();
+      Opened<K, R> table = open(kv, wait, links);
+      if (use != Use.UNDECLARED) {
+        table.phase.check();
+      }
+      return new Table<>(Opening.done(table), links, null, null);
     }
 
-    private Opened<K, R> open(
-        ReplicatedKv kv, Duration wait, Map<String, Supplier<TwinRows<?, ?>>> twins) {
+    private Opened<K, R> open(ReplicatedKv kv, Duration wait, MigrationLinks links) {
       ReplicatedKv patient = Preconditions.notNull(kv, "kv").withTimeout(wait);
-
       if (source != null) {
-        source.table.awaitOpen(wait);
+        var _ = source.table.opening.await(wait);
       }
       RenameCorrection renames = new RenameCorrection(kv, name);
-      Opened<K, R> table = renames.open(patient, tx -> register(kv, tx, renames, twins));
+      Opened<K, R> table = renames.open(patient, tx -> register(kv, tx, renames, links));
       Migration migration = source == null ? null : source.migrationTo(table.typed());
       IndexBuilder builder = new IndexBuilder(table.store);
       table.indexes.values().forEach(index -> builder.build(index, table.codec));
       builder.deleteDropped();
-      return new Opened<>(
-          table.store.reopened(), table.keys, table.codec, table.rows, table.indexes, migration);
+      RowStore store = table.store.reopened();
+      RowStore old = source == null ? null : source.store();
+      PhaseCheck phase =
+          new PhaseCheck(store, use == Use.NEW_TABLE ? store : use == Use.OLD_TABLE ? old : null);
+      if (old != null) {
+        phase.afterDeclaration(old);
+      }
+      return new Opened<>(store, table.keys, table.codec, table.rows, table.indexes, migration, phase);
+    }
+
+    private void checkUse() {
+      if (source == null && use != Use.UNDECLARED) {
+        throw new InvalidArgumentException("usesOldTable and usesNewTable need migratedFrom");
+      }
     }
 
     /**
@@ -896,46 +1011,43 @@ public final class Table<K, R extends Record> {
     public Table<K, R> openInBackground(ReplicatedKv kv) {
       Preconditions.notNull(kv, "kv");
       // The checks that need no stored schema.
-      Binding.OfRecord row = binder.bind(new Shape());
+      checkUse();
+ Binding.OfRecord row = (Binding.OfRecord) binder.bind(new Shape());
       PrimaryKey.of(row.field(keyField), keyType);
       declareIndexes(row);
       Builder<K, R> copy = new Builder<>(this);
-      Map<String, Supplier<TwinRows<?, ?>>> twins = new ConcurrentHashMap<>();
+      MigrationLinks links = new MigrationLinks();
       Opening<Opened<K, R>> opening =
-          Opening.start("table", name, kv, () -> copy.open(kv, Schema.OPEN_WAIT, twins));
-      if (source != null) { // a write of the old table waits for this one, which replaces the entry
-        Map<String, Supplier<TwinRows<?, ?>>> ofOld = source.table.twins;
-        ofOld.putIfAbsent(
-            name,
-            () -> {
-              var _ = opening.get();
-              return Objects.requireNonNull(ofOld.get(name)).get();
-            });
+          Opening.start("table", name, kv, () -> copy.open(kv, Schema.OPEN_WAIT, links));
+      if (source != null) {
+        source.table.links.expect(opening::get);
       }
-      return new Table<>(opening, twins, null, null);
+      return new Table<>(opening, links, null, null);
     }
 
     private Opened<K, R> register(
-        ReplicatedKv kv,
-        Transaction tx,
-        RenameCorrection renames,
-        Map<String, Supplier<TwinRows<?, ?>>> twins) {
+        ReplicatedKv kv, Transaction tx, RenameCorrection renames, MigrationLinks links) {
       Schema schema = Schema.readOrCreate(kv, tx, name, "table", () -> false);
-      Binding.OfRecord row = renames.bind(tx, schema, binder);
+      links.noteOpen(schema);
+      Binding.OfRecord row = (Binding.OfRecord) renames.bind(tx, schema, binder);
       PrimaryKey<K> key = PrimaryKey.of(row.field(keyField), keyType);
       schema.fix("key", key.signature(), "declare a new table with migratedFrom");
-      if (source != null) { // in() refuses a table of another store
-        TableMigration.declare(schema, source.table.in(tx).opened().store.name);
+      Succession succession = new Succession(tx, schema);
+      if (source != null) {
+        var _ = source.store().rawRows.in(tx); // refuses a table of another store
+        source.store().schema.requireCurrent(tx);
+        succession.migrateFrom(source.store(), use.inNewStore);
       }
+      succession.checkReplaced(replaced, source != null);
       Map<String, DeclaredIndex> declared = declareIndexes(row);
       declared.values().forEach(index -> index.checkAgainst(schema));
       schema.checkDefaultsOfUnique(declared.values());
       renames.accept(tx, schema, key::show);
       Schema written = schema.reread(schema.writeIfChanged(tx));
-      RowStore store = new RowStore(kv, written, key::show, row::declares, twins);
-      RowCodec<R> codec = new RowCodec<>(name, type, row);
+      RowStore store = new RowStore(kv, written, key::show, row::declares, links);
+      RowCodec<R> codec = new RowCodec<>(name, type, row, schema.row);
       KvMap<K, R> rows = kv.unregisteredMap(store.rawRows.prefix(), key.codec(), codec);
-      return new Opened<>(store, key, codec, rows, declared, null);
+      return new Opened<>(store, key, codec, rows, declared, null, new PhaseCheck(store, null));
     }
 
     private Map<String, DeclaredIndex> declareIndexes(Binding.OfRecord row) {

@@ -59,7 +59,9 @@ import org.jspecify.annotations.Nullable;
  * {@link SchemaException}; reads still work. The workers claim nothing, report the exception in
  * {@link Workers#failure} once they have work, and go on when the queue opens.
  *
- * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}.
+ * <p>A payload is a record of up to 64 KiB as JSON, with the field types of a {@link Table}. Its
+ * type may also be a sealed interface of such records. The paths of its fields then begin with
+ * their case, as in {@code "Refund.reason"}.
  *
  * <pre>{@code
  * record Charge(String order, long cents) {}
@@ -80,7 +82,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <J> the type of the payloads
  */
-public final class WorkQueue<J extends Record> {
+public final class WorkQueue<J> {
 
   static final Duration MAX_DELAY = Duration.ofDays(36_500);
   private static final int MAX_THREADS = 1024;
@@ -89,7 +91,7 @@ public final class WorkQueue<J extends Record> {
   @FunctionalInterface
   public interface Handler<J> {
 
-    /** Runs a job. Returning normally completes it, and any throwable fails this attempt. */
+    /** Runs a job. Returning normally completes it, and any throwable fails this attempt. But if the phase of a {@link Migration} has refused a call, the job waits without a failure. */
     void handle(Job<J> job) throws Exception;
   }
 
@@ -139,8 +141,9 @@ public final class WorkQueue<J extends Record> {
    *
    * @param name letters, digits, dots, hyphens and underscores. The queue owns all keys that begin
    *     with this name and a slash
+   * @param type a record, or a sealed interface of records
    */
-  public static <J extends Record> Builder<J> builder(String name, Class<J> type) {
+  public static <J> Builder<J> builder(String name, Class<J> type) {
     JarVersions.check();
     return new Builder<>(name, type);
   }
@@ -231,7 +234,7 @@ public final class WorkQueue<J extends Record> {
   }
 
   /**
-   * As {@link #enqueueIfAbsent(String, Record, Duration)}, without a delay.
+   * As {@link #enqueueIfAbsent(String, Object, Duration)}, without a delay.
    *
    * @since 0.6
    */
@@ -247,7 +250,7 @@ public final class WorkQueue<J extends Record> {
    * needs a later run, put the data's version into the id.
    *
    * @param id any text of 1 to 256 bytes
-   * @param delay as in {@link #enqueue(Record, Duration)}
+   * @param delay as in {@link #enqueue(Object, Duration)}
    * @return false if the job exists; it keeps its payload and its time
    * @since 0.6
    */
@@ -273,7 +276,7 @@ public final class WorkQueue<J extends Record> {
    * Changes when a waiting, delayed or blocked job is due. The job keeps its count of attempts, and
    * its place among the jobs of its ordering key.
    *
-   * @param delay as in {@link #enqueue(Record, Duration)}
+   * @param delay as in {@link #enqueue(Object, Duration)}
    * @return false if the job is running, is dead or does not exist
    * @since 0.6
    */
@@ -577,7 +580,7 @@ public final class WorkQueue<J extends Record> {
    * whether the queue is ordered, and the recurring jobs. All other settings are local to each
    * process.
    */
-  public static final class Builder<J extends Record> {
+  public static final class Builder<J> {
 
     private static final Duration MILLISECOND = Duration.ofMillis(1);
 
@@ -797,16 +800,15 @@ public final class WorkQueue<J extends Record> {
 
     private WorkQueue<J> register(QueueStore store, Transaction tx) {
       // An enqueue needs no schema, so it goes on after all keys were deleted.
-      Schema schema =
-          Schema.readOrCreate(store.kv, tx, name, "queue", () -> QueueStore.isInUse(tx, name));
-      Binding.OfRecord binding = binder.bind(schema.row);
+      Schema schema = Schema.readOrCreate(store.kv, tx, name, "queue", () -> QueueStore.isInUse(tx, name));
+      Binding binding = binder.bind(schema.row);
       schema.fix(
           "order",
           isOrdered ? "by key" : "none",
           "call orderedBy in all definitions of a queue or in none");
       Opened<J> opened =
           new Opened<>(
-              new RowCodec<>(name, type, binding), schema.reread(schema.writeIfChanged(tx)));
+              new RowCodec<>(name, type, binding, schema.row), schema.reread(schema.writeIfChanged(tx)));
       WorkQueue<J> queue = new WorkQueue<>(store, type, Opening.done(opened), orderingKey);
       recurring.forEach(
           (job, each) -> queue.in(tx).putRecurring(job, each.schedule(), each.payload()));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import java.util.concurrent.ConcurrentHashMap;
+import io.kvorum.records.internal.WrongPhase;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StoreInternals;
@@ -75,7 +77,7 @@ final class WorkerThreads {
   private int startedThreads;
   private boolean hasChanged;
 
-  private final AtomicBoolean hasLoggedDeferral = new AtomicBoolean();
+  private final Set<String> loggedInabilities = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Throwable failure;
 
   private WorkerThreads(QueueStore queue, int count, Runner runner) {
@@ -193,22 +195,29 @@ final class WorkerThreads {
     try {
       return runner.run(attempt) ? null : new Settlement(claim, Outcome.DONE, "");
     } catch (PayloadReader.DeferredException e) {
-      String reason = String.valueOf(e.getMessage());
-      if (!hasLoggedDeferral.getAndSet(true)) {
-        LOG.warn(
-            "queue {}: leaving job {} to other instances, because this instance cannot"
-                + " read its payload (logged only once): {}",
-            queue.name,
-            attempt.job.ticket().id(),
-            reason);
-      }
-      return new Settlement(claim, Outcome.DEFERRED, reason);
+      return defer(attempt, "read its payload", String.valueOf(e.getMessage()));
     } catch (Throwable e) { // an Error, too, must neither end the thread nor keep the job
+      if (WrongPhase.isBehind(e)) {
+        return defer(attempt, "use a table of a migration", ErrorText.of(e));
+      }
       attempt.log(queue.name, e);
       return attempt.isExcused()
           ? Settlement.interrupt(claim)
           : new Settlement(claim, Outcome.FAILED, ErrorText.of(e), ErrorText.frameOf(e));
     }
+  }
+
+  private Settlement defer(Attempt attempt, String inability, String reason) {
+    if (loggedInabilities.add(inability)) {
+      LOG.warn(
+          "queue {}: leaving job {} to other instances, because this instance cannot {} (logged"
+              + " only once): {}",
+          queue.name,
+          attempt.job.ticket().id(),
+          inability,
+          reason);
+    }
+    return new Settlement(attempt.job.claim(), Outcome.DEFERRED, reason);
   }
 
   private void finish(Attempt attempt, @Nullable Settlement settlement) {

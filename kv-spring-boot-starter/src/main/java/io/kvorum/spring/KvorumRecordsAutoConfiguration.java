@@ -67,7 +67,8 @@ final class KvorumRecordsAutoConfiguration {
           Findings findings = new Findings(Schemas.of(kv));
           Schemas.Search search = findings.search();
           findings.find(search.found(), Instant.now()).forEach(each -> problems.add(each.text()));
-          return search.isComplete()
+          problems.addAll(beans.problems());
+ return search.isComplete()
               ? Optional.empty()
               : Optional.of("some tables and queues were examined; " + Findings.UNSEARCHED);
         });

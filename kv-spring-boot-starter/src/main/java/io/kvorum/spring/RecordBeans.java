@@ -93,19 +93,30 @@ final class RecordBeans implements BeanPostProcessor {
         .toList();
   }
 
+  /** Why this instance can no longer use tables that were open. Reads the store. */
+  List<String> problems() {
+    return tables.values().stream()
+        .filter(table -> refusalOf(table::awaitOpen).isEmpty())
+        .flatMap(table -> table.problem().stream())
+        .distinct()
+        .map(problem -> "This instance cannot use table " + problem + ".")
+        .toList();
+  }
+
   /** The reason of each table and queue that is not open. Never blocks. */
   List<String> unopened() {
     List<Consumer<Duration>> waits = new ArrayList<>();
     tables.values().forEach(table -> waits.add(table::awaitOpen));
     queues.forEach(queue -> waits.add(queue::awaitOpen));
-    List<String> reasons = new ArrayList<>();
-    for (Consumer<Duration> wait : waits) {
-      try {
-        wait.accept(Duration.ZERO);
-      } catch (UnavailableException e) {
-        reasons.add(String.valueOf(e.getMessage()));
-      }
+    return waits.stream().flatMap(wait -> refusalOf(wait).stream()).toList();
+  }
+
+  private static Optional<String> refusalOf(Consumer<Duration> awaitOpen) {
+    try {
+      awaitOpen.accept(Duration.ZERO);
+      return Optional.empty();
+    } catch (UnavailableException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
     }
-    return reasons;
   }
 }

@@ -21,6 +21,7 @@ import io.kvorum.records.internal.tools.Rows;
 import io.kvorum.records.internal.tools.Schemas;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -72,8 +73,19 @@ public final class TableOptions {
     }
   }
 
+  /** Connects, and runs an action on a table that may lack rows because of a migration. */
+  public int runOnAny(ToIntBiFunction<RunningMember, Description> action) {
+    try (RunningMember cluster = keySpace.toRunning("kv tables")) {
+      return action.applyAsInt(cluster, describe(Schemas.of(cluster.kv()), name));
+    }
+  }
+
   /** The table that a user has named. */
   public static Rows find(Schemas schemas, String name) {
+    return schemas.rows(describe(schemas, name).name());
+  }
+
+  private static Description describe(Schemas schemas, String name) {
     Description found =
         schemas
             .describe(name)
@@ -85,7 +97,7 @@ public final class TableOptions {
     if (found.isQueue()) {
       throw new InvalidInputException(name + " is a queue, not a table; use kv queues");
     }
-    return schemas.rows(name);
+    return found;
   }
 
   public static KvException damaged(String table, CodecException e) {
@@ -126,6 +138,19 @@ public final class TableOptions {
 
   public Terminal terminal() {
     return Terminal.of(command);
+  }
+
+  /** Prints the consequence of a command, and asks whether to go on. */
+  public boolean isConfirmed(String consequence) {
+    if (json) {
+      throw new InvalidInputException("cannot ask for confirmation in JSON mode: --json needs --yes");
+    }
+    terminal().print(Shown.sentence(consequence));
+    boolean isConfirmed = terminal().isConfirmed();
+    if (!isConfirmed) {
+      terminal().print("Nothing was changed.");
+    }
+    return isConfirmed;
   }
 
   /** Says that a row does not exist, and returns the exit code. */

@@ -32,7 +32,9 @@ import picocli.CommandLine.Command;
       ExportRowsCommand.class,
       ImportRowsCommand.class,
       CheckTableCommand.class,
-      RepairTableCommand.class
+      RepairTableCommand.class,
+ RollBackCommand.class,
+ DropTableCommand.class
     },
     footer = {"", "A size includes the indexes. A ~ marks an estimate from samples."})
 public final class TablesCommand extends ListingCommand {

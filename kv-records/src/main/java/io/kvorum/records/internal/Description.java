@@ -52,9 +52,9 @@ public record Description(
    * @param name its newest name
    * @param formerNames are accepted in input, too
    * @param type as in Java, such as {@code long}, {@code BigDecimal} or {@code List<String>}; or
-   *     {@code enum} or {@code record}
-   * @param fields those of a nested record, or of the records in a collection
-   * @param constants those of an enum
+   *     {@code enum}, {@code record} or {@code sealed}
+   * @param fields those of a nested record, or of the records in a collection; or the cases of a sealed type
+   * @param constants those of an enum, or the names of the cases
    * @param elementConstants those of the enum in a collection
    * @param defaultJson the value in rows that lack the field; null if there is no default
    */
@@ -102,7 +102,7 @@ public record Description(
     return (isQueue ? QUEUE_PATHS : TABLE_PATHS).matcher(path).lookingAt();
   }
 
-  /** Whether a migration has moved its rows to another table, and has left only markers. */
+  /** Whether a migration has moved its rows to another table, */
   public boolean isReplaced() {
     return migration != null && migration.from().equals(name) && !migration.allowsUseOf(name);
   }

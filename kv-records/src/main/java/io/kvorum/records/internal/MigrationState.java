@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
+import java.util.UUID;
 import io.kvorum.records.Migration.Phase;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -10,9 +11,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A migration, as the schemas of its two tables store it.
  *
- * @param run tells one start from the next, so that no state comes twice
+ * @param run tells one start from the next, so that no state comes twice; empty before any call
  */
 public record MigrationState(String from, String to, Phase phase, String run) {
+
+  public static MigrationState declared(String from, String to) {
+    return new MigrationState(from, to, Phase.DECLARED, "");
+  }
 
   public static @Nullable MigrationState fromJson(@Nullable Object node) {
     if (node == null) {
@@ -37,6 +42,25 @@ public record MigrationState(String from, String to, Phase phase, String run) {
 
   public MigrationState in(Phase next) {
     return new MigrationState(from, to, next, run);
+  }
+
+  public MigrationState inNewRun(Phase next) {
+    return new MigrationState(from, to, next, UUID.randomUUID().toString());
+  }
+
+  /** Whether nobody has started it or rolled it back. In a new store, that may be in any phase. */
+  public boolean isUncalled() {
+    return run.isEmpty();
+  }
+
+  /** Whether its declaration has advanced it, because the store has never had the old table. */
+  public boolean hasNeededNoCall() {
+    return isUncalled() && phase != Phase.DECLARED;
+  }
+
+  /** The other one of the two tables. */
+  public String otherThan(String table) {
+    return table.equals(from) ? to : from;
   }
 
   /** Whether this one of the two tables has all rows. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
+import io.kvorum.records.internal.tools.TableRemoval;
+import org.jspecify.annotations.Nullable;
+import java.util.function.UnaryOperator;
 import static io.kvorum.testkit.records.Instances.atomically;
 import static io.kvorum.testkit.records.Instances.through;
 import static io.kvorum.testkit.records.MigrationModel.EMAILS;
@@ -44,8 +47,7 @@ class MigrationModelTest {
       return new Member(person.id(), person.email(), person.name(), person.visits());
     }
 
-    Person toPerson() {
-      return Person.ofName(id, email, name, visits);
+    Person toPerson(String badge) { return Person.ofName(id, email, name, visits, badge);
     }
   }
 
@@ -54,12 +56,12 @@ class MigrationModelTest {
   @Test
   void eachStepGivesTheRightRowsOrARefusal(ReplicatedKv kv) {
     Random seeds = new Random(Seeds.of(MigrationModelTest.class));
-    for (int run = 0; run < 40 * Integer.getInteger("kvorum.effort", 1); run++) {
+    for (int run = 0; run < 60 * Integer.getInteger("kvorum.effort", 1); run++) {
       kv.deletePrefix(new byte[0]);
 
-      new MigrationModel(new Service(kv), seeds.nextLong()).play(60);
+      new MigrationModel(new Service(kv), seeds.nextLong()).play(80);
 
-      Schemas.of(kv).check("accounts", defect -> fail(defect.toString()));
+      Schemas.of(kv).check("people", defect -> fail(defect.toString()));
     }
     assertThat(seen).containsExactly(Phase.values());
   }
@@ -73,29 +75,107 @@ class MigrationModelTest {
         .uniqueIndex("by-id", "id");
   }
 
-  private static Table<String, Person> declare(ReplicatedKv kv, Table<Long, Member> members) {
-    return accounts().migratedFrom(members, Member::toPerson, Member::of).open(kv);
-  }
+  
 
   private final class Service implements MigrationModel.Service {
     private final ReplicatedKv kv;
     private final Map<Version, Table<Long, Member>> members = new EnumMap<>(Version.class);
     private final Map<Version, Table<String, Person>> accounts = new EnumMap<>(Version.class);
-    private final Migration observer;
+    private @Nullable Migration observer;
+    private String badge = "";
 
     Service(ReplicatedKv kv) {
       this.kv = kv;
+    }
+
+    private Table<String, Person> declare(ReplicatedKv store, Table<Long, Member> old) {
+      return accounts().migratedFrom(old, row -> row.toPerson(badge), Member::of).open(store);
+    }
+
+    @Override
+    public void declare() {
       observer = declare(kv, members(kv)).migration();
       List.of(Version.values()).forEach(this::restart);
     }
 
     @Override
     public void restart(Version version) {
+      if (version == Version.FINAL) {
+        accounts.put(version, accounts().open(kv));
+        return;
+      }
       Table<Long, Member> old = members(kv);
       members.put(version, old);
       if (version != Version.ORIGINAL) {
-        accounts.put(version, version == Version.FINAL ? accounts().open(kv) : declare(kv, old));
+        accounts.put(version, declare(kv, old));
       }
+    }
+
+    @Override
+    public void correctMapping(String newBadge) {
+      badge = newBadge;
+    }
+
+    @Override
+    public void payBonus(Version version, String name) {
+      if (version.hasOldShape()) {
+        Table<Long, Member> old = requireNonNull(members.get(version));
+        old.backfill(name, (tx, row) -> old.in(tx).put(Member.of(row.toPerson("").withBonus())));
+      } else {
+        change(requireNonNull(accounts.get(version)), name, Person::withBonus);
+      }
+    }
+
+    @Override
+    public void gild() {
+      change(requireNonNull(accounts.get(Version.NEW_SHAPE)), "gild", Person::inGold);
+    }
+
+    private static void change(Table<String, Person> table, String name, UnaryOperator<Person> change) {
+      table.backfill(name, (tx, row) -> table.in(tx).update(row.email(), change));
+    }
+
+    @Override
+    public long timestamp() {
+      return kv.readTimestamp();
+    }
+
+    @Override
+    public List<Person> readAt(Version version, long timestamp) {
+      ReadOptions then = ReadOptions.at(timestamp);
+      return version.hasOldShape()
+          ? all(requireNonNull(members.get(version)).with(then)).stream().map(row -> row.toPerson("")).toList()
+          : all(requireNonNull(accounts.get(version)).with(then));
+    }
+
+    private static <R extends Record> List<R> all(Table<?, R> table) {
+      return table.entries().map(KvEntry::getValue).stream().toList();
+    }
+
+    @Override
+    public void deployLastRelease() {
+      accounts().replaces("members").open(kv);
+    }
+
+    @Override
+    public void dropOldTable() {
+      if (Schemas.of(kv).describe("members").isPresent()) {
+        new TableRemoval(kv, "members").drop();
+      }
+      restart(Version.OLD_SHAPE);
+    }
+
+    @Override
+    public List<Person> migrateAgain(Collection<String> bonuses) {
+      Table<String, Person> people =
+          Table.builder("people", Person.class, "email", String.class)
+              .uniqueIndex("by-id", "id")
+              .migratedFrom(declare(kv, members(kv)), same -> same, same -> same)
+              .open(kv);
+      people.migration().start();
+      people.migration().complete();
+      bonuses.forEach(name -> change(people, name, Person::withBonus));
+      return all(people);
     }
 
     @Override
@@ -132,7 +212,7 @@ class MigrationModelTest {
       List<Long> ids = LongStream.range(0, MigrationModel.IDS).boxed().toList();
       return version.hasOldShape()
           ? rows(requireNonNull(members.get(version)), ids, way).stream()
-              .map(Member::toPerson)
+              .map(row -> row.toPerson(""))
               .toList()
           : List.copyOf(rows(requireNonNull(accounts.get(version)), EMAILS, way));
     }
@@ -164,6 +244,8 @@ class MigrationModelTest {
                 return store.call();
               });
       Migration migration = declare(pausing, members(pausing)).migration();
+      List<String> collisions = migration.dryRun();
+      assertThat(collisions).allMatch(problem -> problem.contains("collides"));
       beforeEach.set(pause);
       try {
         switch (call) {
@@ -178,7 +260,7 @@ class MigrationModelTest {
 
     @Override
     public boolean serves(Version version, boolean isWrite) {
-      Phase phase = observer.phase();
+      Phase phase = requireNonNull(observer).phase();
       seen.add(phase);
       boolean hasSwitched = phase == Phase.COMPLETING || phase == Phase.COMPLETE;
       boolean hasRows = phase == Phase.READY || hasSwitched != version.hasOldShape();

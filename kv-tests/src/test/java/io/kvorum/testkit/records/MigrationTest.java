@@ -89,6 +89,7 @@ class MigrationTest {
   MigrationTest(ReplicatedKv kv) {
     this.kv = kv;
     kv.deletePrefix(new byte[0]);
+ oldTable().open(kv); // an earlier release
     app = App.open(kv);
   }
 

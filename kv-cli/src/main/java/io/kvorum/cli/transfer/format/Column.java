@@ -61,7 +61,7 @@ public record Column(List<Description.Field> path) {
   }
 
   public boolean isText() {
-    return field().type().equals("String");
+    return field().type().equals("String") || field().type().equals("URI");
   }
 
   /** Whether its cells are {@code TextCell}s. */

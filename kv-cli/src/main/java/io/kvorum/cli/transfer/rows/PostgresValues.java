@@ -81,7 +81,7 @@ final class PostgresValues {
   }
 
   private boolean isJson() {
-    return type.equals("record") || type.startsWith("Map<");
+    return type.equals("record") || type.equals("sealed") || type.startsWith("Map<");
   }
 
   /** The type of a column that takes all of these values. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
+import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.records.Workers;
 import io.kvorum.records.internal.queue.QueueStore.Claimed;
@@ -43,9 +44,9 @@ public final class Attempt {
     isExcused = true;
   }
 
-  /** Logs the first failure, unless the attempt is excused. By the handler's thread. */
+  /** Logs the first failure, unless it is not the job's fault. By the handler's thread. */
   public void log(String queue, Throwable failure) {
-    if (!isLogged && !isExcused) {
+    if (!isLogged && !isExcused && !WrongPhase.isBehind(failure)) {
       isLogged = true;
       ApplicationCode.warn(
           LOG,

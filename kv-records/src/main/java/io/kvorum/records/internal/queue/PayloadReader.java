@@ -48,7 +48,7 @@ public final class PayloadReader<J> {
   /**
    * The payload of a job.
    *
-   * @throws DeferredException if it has a field or an enum constant of another version
+   * @throws DeferredException if it has a field, an enum constant or a case of another version
    * @throws CodecException if it is damaged, or the record's constructor refuses it
    */
   public J read(QueueStore.Claimed job) throws DeferredException {
@@ -91,6 +91,14 @@ public final class PayloadReader<J> {
         checkConstant(map.keys().type(), path, Json.string(each.getKey()));
         checkConstants(map.element(), element, each.getValue());
       }
+    } else if (binding instanceof Binding.OfSealed sealed && node instanceof Map<?, ?> object) {
+      String name = Shape.caseOf(object);
+      Binding known = sealed.cases().get(name);
+      if (known == null) {
+        deferIfStored(sealed.type(), path, name, "case");
+      } else {
+        checkConstants(known, path.andThen(shape -> shape.field(name)), object.get(name));
+      }
     } else if (binding instanceof Binding.OfRecord record && node instanceof Map<?, ?> object) {
       for (Binding.Field field : record.fields()) {
         String name = field.storedName();
@@ -103,15 +111,21 @@ public final class PayloadReader<J> {
       throws DeferredException {
     if (type.isEnum()
         && Stream.of(type.getEnumConstants())
-            .noneMatch(each -> ((Enum<?>) each).name().equals(name))
-        && path.apply(currentShape()).constants.contains(name)) {
+            .noneMatch(each -> ((Enum<?>) each).name().equals(name))) {
+      deferIfStored(type, path, name, "constant");
+    }
+  }
+
+  private void deferIfStored(Class<?> type, Function<Shape, Shape> path, String name, String member)
+      throws DeferredException {
+    if (path.apply(currentShape()).constants.contains(name)) {
       throw deferral(
           "the job uses "
               + type.getSimpleName()
               + "."
               + name
               + ", which this version of the application does not know; the job waits for a"
-              + " version that knows this constant");
+              + " version that knows this " + member);
     }
   }
 

@@ -132,7 +132,7 @@ public final class QueueStore {
     RELEASED,
     /** The job goes back after a run that is not its failure. */
     INTERRUPTED,
-    /** As released, but after a pause: this worker cannot read the job. */
+    /** As released, but after a pause: this worker cannot read the job, or use its tables. */
     DEFERRED
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
+import java.util.Locale;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.SchemaException;
@@ -48,8 +49,9 @@ public final class Binder {
   private @Nullable Consumer<MistakenField> onMistake;
 
   public Binder(String name, Class<?> rowType) {
-    if (!Preconditions.notNull(rowType, "type").isRecord()) {
-      throw new InvalidArgumentException(rowType.getName() + " is not a record");
+    if (!Preconditions.notNull(rowType, "type").isRecord() && !isSealed(rowType)) {
+      throw new InvalidArgumentException(
+          rowType.getName() + " is not a record, nor a sealed interface of records");
     }
     this.name = name;
     this.rowType = rowType;
@@ -81,7 +83,7 @@ public final class Binder {
     formerNames.computeIfAbsent(to, any -> new ArrayList<>()).add(from.substring(parent.length()));
   }
 
-  public Binding.OfRecord bind(Shape shape) {
+  public Binding bind(Shape shape) {
     return bind(shape, null);
   }
 
@@ -90,12 +92,12 @@ public final class Binder {
    *
    * @param onMistake is told of such a field beforehand; null to refuse it
    */
-  public Binding.OfRecord bind(Shape shape, @Nullable Consumer<MistakenField> onMistake) {
+  public Binding bind(Shape shape, @Nullable Consumer<MistakenField> onMistake) {
     this.onMistake = onMistake;
     enclosing.clear();
     storedPath.clear();
     Stream.of(added, removed, formerNames).forEach(paths -> unusedPaths.addAll(paths.keySet()));
-    Binding.OfRecord binding = bindRecord(rowType, shape, "");
+    Binding binding = bind(rowType, shape, "");
     if (!unusedPaths.isEmpty()) {
       throw new InvalidArgumentException(
           rowType.getName() + " has no field " + String.join(", ", unusedPaths));
@@ -118,6 +120,8 @@ public final class Binder {
       return new Binding.OfScalar(scalar);
     } else if (type instanceof Class<?> plain && plain.isRecord()) {
       return bindRecord(plain, shape, path);
+    } else if (type instanceof Class<?> plain && isSealed(plain)) {
+      return bindSealed(plain, shape, path);
     } else if (type instanceof ParameterizedType generic) {
       Type raw = generic.getRawType();
       Type first = generic.getActualTypeArguments()[0];
@@ -142,8 +146,8 @@ public final class Binder {
             + path
             + " has the unsupported type "
             + type.getTypeName()
-            + "; use String, boolean, numbers, UUID, byte[], enums, java.time, records, Optional,"
-            + " List, or a Set or Map with scalar keys");
+            + "; use String, boolean, numbers, UUID, URI, Currency, byte[], enums, java.time, records,"
+            + " sealed interfaces of records, Optional, List, or a Set or Map with scalar keys");
   }
 
   private Binding bindElement(Type type, Shape collection, String path) {
@@ -151,6 +155,37 @@ public final class Binder {
       collection.element = new Shape();
     }
     return bindBelow(Shape.ELEMENTS, type, collection.element, path);
+  }
+
+  private Binding bindSealed(Class<?> type, Shape shape, String path) {
+    declare(shape, Shape.SEALED, path);
+    Map<String, Binding.OfRecord> cases = new LinkedHashMap<>();
+    for (Class<?> each : casesOf(type).distinct().toList()) {
+      String simpleName = each.getSimpleName();
+      if (!each.isRecord() || cases.containsKey(simpleName)) {
+        throw new InvalidArgumentException(
+            "the cases of "
+                + type.getName()
+                + " must be records with different simple names, unlike "
+                + each.getName());
+      }
+      Shape inner = shape.fields.computeIfAbsent(simpleName, any -> new Shape());
+      inner.hasDefault = true; // null, in the values of the other cases
+      String below = path.isEmpty() ? simpleName : path + "." + simpleName;
+      cases.put(simpleName, (Binding.OfRecord) bindBelow(simpleName, each, inner, below));
+    }
+    declareNames(shape, List.copyOf(cases.keySet()), "sealed interface", type, "case", path);
+    return new Binding.OfSealed(type, cases);
+  }
+
+  private static Stream<Class<?>> casesOf(Class<?> type) {
+    return isSealed(type)
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(Binder::casesOf)
+        : Stream.of(type);
+  }
+
+  private static boolean isSealed(Class<?> type) {
+    return type.isInterface() && type.isSealed();
   }
 
   private Binding.OfRecord bindRecord(Class<?> type, Shape shape, String path) {
@@ -191,17 +226,15 @@ public final class Binder {
             "is missing in " + type.getSimpleName() + "; declare it as removed or renamed");
       }
     });
-    for (Binding.Field field : fields.values()) {
-      String javaType = shape.field(field.storedName()).javaType();
-      before.stream()
-          .filter(old -> !known.contains(field.storedName()) && shape.fields.containsKey(old))
-          .filter(old -> !fields.containsKey(old) && !gone.contains(old))
-          .filter(old -> shape.field(old).javaType().equals(javaType))
-          .findFirst()
-          .map(old -> prefix + shape.newestName(List.of(old)))
-          .ifPresent(old -> {
-            throw undeclaredRename(old, prefix + field.name());
-          });
+    List<String> undeclared =
+        before.stream()
+            .filter(old -> shape.fields.containsKey(old) && !fields.containsKey(old))
+            .filter(old -> !shape.field(old).isRemoved)
+            .toList();
+    List<Binding.Field> come =
+        fields.values().stream().filter(field -> !known.contains(field.storedName())).toList();
+    if (!undeclared.isEmpty() && !come.isEmpty()) {
+      throw undeclaredChange(shape, prefix, undeclared, come);
     }
     enclosing.remove(type);
     return new Binding.OfRecord(constructor, List.copyOf(fields.values()), shape, prefix, gone);
@@ -294,7 +327,8 @@ public final class Binder {
           "field " + path + " is declared as removed, but exists in the record class");
     }
     Shape shape = record.fields.computeIfAbsent(stored, any -> new Shape());
-    Object value = removed.get(path);
+    shape.isRemoved = true;
+ Object value = removed.get(path);
     value = value instanceof Optional<?> optional ? optional.orElse(null) : value;
     value = value instanceof Enum<?> constant ? constant.name() : value;
     String type = shape.type;
@@ -359,40 +393,58 @@ public final class Binder {
     shape.type = type;
   }
 
-  /* A version with fewer constants may be an older one. A version with other constants is not. */
   private void declareConstants(Shape shape, Scalar<?> scalar, String path) {
-    if (!scalar.type().isEnum()) {
-      return;
+    if (scalar.type().isEnum()) {
+      List<String> own = Arrays.stream(scalar.type().getEnumConstants()).map(scalar::print).toList();
+      declareNames(shape, own, "enum", scalar.type(), "constant", path);
     }
-    List<String> own = Arrays.stream(scalar.type().getEnumConstants()).map(scalar::print).toList();
+  }
+
+  /* A version with fewer constants may be an older one. A version with other constants is not. */
+  private void declareNames(
+      Shape shape, List<String> own, String kind, Class<?> type, String member, String path) {
     List<String> missing = shape.constants.stream().filter(each -> !own.contains(each)).toList();
     if (shape.constants.addAll(own) && !missing.isEmpty()) {
       throw refusal(
           path,
-          "may hold "
-              + String.join(", ", missing)
-              + " in stored rows, but the enum "
-              + scalar.type().getSimpleName()
-              + " has no such constant; keep the old constants when you add new ones");
+          String.format(
+              Locale.ROOT,
+              "may hold %s in stored rows, but the %s %s has no such %s; keep the old %4$ss when you add new ones",
+              String.join(", ", missing),
+              kind,
+              type.getSimpleName(),
+              member));
     }
   }
 
-  private SchemaException undeclaredRename(String gone, String come) {
+  /* Only a field of the same type can be renamed, so such a pair is the likelier mistake. */
+  private SchemaException undeclaredChange(
+      Shape record, String prefix, List<String> gone, List<Binding.Field> come) {
+    for (Binding.Field field : come) {
+      for (String old : gone) {
+        if (record.field(old).javaType().equals(record.field(field.storedName()).javaType())) {
+          return refusal(
+              prefix + field.name(),
+              String.format(
+                  Locale.ROOT,
+                  "is new, and the record lacks the stored field %1$s of the same type. To keep the stored values, declare renamed(\"%1$s\", \"%2$s\"); otherwise declare %1$s as removed",
+                  prefix + record.newestName(List.of(old)),
+                  prefix + field.name()));
+        }
+      }
+    }
+    String old = prefix + record.newestName(gone.subList(0, 1));
     return refusal(
-        come,
+        prefix + come.getFirst().name(),
         "is new, and the record lacks the stored field "
-            + gone
-            + " of the same type. To keep the stored values, declare renamed(\""
-            + gone
-            + "\", \""
-            + come
-            + "\"); otherwise declare "
-            + gone
+            + old
+            + ". To keep the stored values in another type, use a migration; otherwise declare "
+            + old
             + " as removed");
   }
 
   private SchemaException refusal(String path, String problem) {
-    return new SchemaException(name, "field " + path + " " + problem);
+    return new SchemaException(name, (path.isEmpty() ? "the payload" : "field " + path) + " " + problem);
   }
 
   private static Constructor<?> constructor(Class<?> type) {

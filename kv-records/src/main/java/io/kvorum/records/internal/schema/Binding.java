@@ -54,13 +54,15 @@ public sealed interface Binding {
       return true;
     }
     List<String> rest = path.subList(1, path.size());
-    if (unwrapped() instanceof OfRecord record) {
-      return record.fields().stream()
-          .anyMatch(each -> each.storedName().equals(path.get(0)) && each.binding().declares(rest));
-    }
-    return unwrapped() instanceof OfCollection list
-        ? list.element().declares(rest)
-        : unwrapped() instanceof OfMap map && map.element().declares(rest);
+    return switch (unwrapped()) {
+      case OfRecord record ->
+          record.fields().stream()
+              .anyMatch(each -> each.storedName().equals(path.get(0)) && each.binding().declares(rest));
+      case OfSealed sealed -> sealed.cases().get(path.get(0)) instanceof OfRecord known && known.declares(rest);
+      case OfCollection list -> list.element().declares(rest);
+      case OfMap map -> map.element().declares(rest);
+      case OfScalar _, OfOptional _ -> false;
+    };
   }
 
   /** The binding of the value inside an {@code Optional}; otherwise this binding. */
@@ -109,6 +111,10 @@ public sealed interface Binding {
   }
 
   record OfCollection(Binding element, boolean isSet) implements Binding {
+    /** Equal sets must have equal trees. */
+    public static final Comparator<@Nullable Object> SET_ORDER =
+        Comparator.nullsFirst(Comparator.comparing(Object::toString));
+
     @Override
     public @Nullable Object encode(@Nullable Object value) {
       if (value == null) {
@@ -116,8 +122,8 @@ public sealed interface Binding {
       }
       List<Object> array = new ArrayList<>();
       ((Collection<?>) value).forEach(each -> array.add(element.encode(each)));
-      if (isSet) { // equal sets must have equal trees
-        array.sort(Comparator.nullsFirst(Comparator.comparing(Object::toString)));
+      if (isSet) {
+ array.sort(SET_ORDER);
       }
       return array;
     }
@@ -302,6 +308,66 @@ public sealed interface Binding {
         }
       }
       throw new InvalidArgumentException(constructor.getName() + " has no field " + name);
+    }
+  }
+
+  /**
+   * A sealed interface of records. The tree of a value has one field, which is named for its case.
+   *
+   * @param cases by the simple names of their classes
+   */
+  record OfSealed(Class<?> type, Map<String, OfRecord> cases) implements Binding {
+    @Override
+    public @Nullable Object encode(@Nullable Object value) {
+      if (value == null) {
+        return null;
+      }
+      String name = type.cast(value).getClass().getSimpleName();
+      return Map.of(name, requireNonNull(named(name).encode(value)));
+    }
+
+    @Override
+    public @Nullable Object decode(@Nullable Object node) {
+      if (node == null) {
+        return null;
+      }
+      String name = Shape.caseOf(node);
+      return named(name).decode(Json.object(node).get(name));
+    }
+
+    @Override
+    public @Nullable Object read(JsonParser in) throws IOException {
+      if (!in.isExpectedStartObjectToken()) {
+        return nullOrMismatch(in);
+      }
+      String name = in.nextFieldName();
+      if (name == null || !cases.containsKey(name)) {
+        return MISMATCH;
+      }
+      in.nextToken();
+      return named(name).read(in) instanceof FieldValues value && in.nextToken() == JsonToken.END_OBJECT
+          ? Map.of(name, value)
+          : MISMATCH;
+    }
+
+    @Override
+    public boolean covers(Shape shape) {
+      return cases.keySet().stream().allMatch(name -> named(name).covers(shape.field(name)));
+    }
+
+    OfRecord named(String name) {
+      OfRecord found = cases.get(name);
+      if (found == null) {
+        throw new InvalidArgumentException(type.getSimpleName() + " has no case " + name);
+      }
+      return found;
+    }
+
+    /** The binding of the classes by which an index selects the cases. */
+    OfScalar ofCases() {
+      List<Class<?>> classes = new ArrayList<>();
+      cases.values().forEach(each -> classes.add(each.constructor().getDeclaringClass()));
+      return new OfScalar(Scalar.ofCases(type, classes));
     }
   }
 

@@ -28,6 +28,9 @@ public record DeclaredIndex(
         } else if (!step.equals(Shape.ELEMENTS) && binding instanceof Binding.OfRecord record) {
           path.add(record.field(step).storedName());
           binding = record.field(step).binding().unwrapped();
+        } else if (!step.equals(Shape.ELEMENTS) && binding instanceof Binding.OfSealed sealed) {
+          path.add(step);
+          binding = sealed.named(step);
         } else {
           throw unsuitable(
               name, text, "a dot must follow a record, and [] a list or set, as in lines[].sku");
@@ -39,7 +42,7 @@ public record DeclaredIndex(
         throw unsuitable(name, text, flaw.get());
       }
       fields.add(field);
-      types.add((Binding.OfScalar) binding);
+      types.add(binding instanceof Binding.OfSealed sealed ? sealed.ofCases() : (Binding.OfScalar) binding);
     }
     return new DeclaredIndex(name, isUnique, fields, types);
   }
@@ -97,8 +100,10 @@ public record DeclaredIndex(
                 + (first + i + 1)
                 + " for index \""
                 + name
-                + "\" must be a valid "
-                + type.scalar().type().getName());
+                + "\" must be "
+                + (type.scalar().type() == Object.class
+                    ? "the class of a case"
+                    : "a valid " + type.scalar().type().getName()));
       }
     }
     return key.toByteArray();

@@ -44,9 +44,14 @@ public record IndexedField(List<String> path, boolean isLower) {
     return !isLower && !hasElements();
   }
 
+  /** Whether a schema below format 4 can index the type of this field. */
+  boolean hasEarlyType(Shape row) {
+    return !String.valueOf(row.at(path).type).matches("Currency|URI|" + Shape.SEALED);
+  }
+
   /** Why this field cannot follow the earlier fields of an index; empty if it can. */
   public Optional<String> flaw(Shape row, List<IndexedField> earlier) {
-    Shape shape = row.at(path);
+    Shape shape = row.at(path).indexed();
     Scalar<?> type = Scalar.named(String.valueOf(shape.type));
     int allowed = earlier.stream().anyMatch(IndexedField::hasElements) ? 0 : 1;
     if (Collections.frequency(path, Shape.ELEMENTS) > allowed) {
@@ -85,12 +90,12 @@ public record IndexedField(List<String> path, boolean isLower) {
       node = shape.valueOf(path.get(i), Json.object(node));
       shape = shape.field(path.get(i));
     }
-    return node;
+    return node != null && shape.isSealed() ? Shape.caseOf(node) : node;
   }
 
   /** The type of the indexed values. */
   public Scalar<?> typeIn(Shape row) {
-    return requireNonNull(Scalar.named(requireNonNull(row.at(path).type)));
+    return requireNonNull(Scalar.named(requireNonNull(row.at(path).indexed().type)));
   }
 
   /** Appends one value to the key of an entry. No value's bytes begin with those of another. */

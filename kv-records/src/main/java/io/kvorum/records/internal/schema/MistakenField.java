@@ -26,7 +26,7 @@ public record MistakenField(List<String> path, Shape shape, String name, String 
 
   private boolean hasValueIn(@Nullable Object node, int depth) {
     if (depth == path.size()) {
-      return !Objects.equals(node, shape.defaultValue);
+      return !shape.isDefault(node);
     }
     String step = path.get(depth);
     if (step.equals(Shape.ELEMENTS)) {

@@ -60,7 +60,7 @@ public final class Rewrite {
       @Nullable Object encoded,
       @Nullable Object stored) {
     Rewrite rewrite = new Rewrite();
-    Object merged = rewrite.merge(binding, shape, encoded, stored);
+    Object merged = rewrite.merge(binding, shape, encoded, Floats.respelled(shape, stored));
     rewrite.droppedFields.keySet().retainAll(rewrite.created);
     rewrite.arrivals.forEach(rewrite::checkMove);
     if (!rewrite.droppedFields.isEmpty()) {
@@ -99,6 +99,8 @@ public final class Rewrite {
       return null;
     } else if (binding instanceof Binding.OfRecord record) {
       merged = mergeRecord(record, shape, now, old);
+    } else if (binding instanceof Binding.OfSealed sealed) {
+      merged = mergeCase(sealed, shape, object(now), object(old));
     } else if (binding instanceof Binding.OfMap map) {
       merged = mergeMap(map.element(), requireNonNull(shape.element), object(now), object(old));
     } else if (binding instanceof Binding.OfCollection list
@@ -118,7 +120,10 @@ public final class Rewrite {
     for (Binding.Field field : record.fields()) {
       String name = field.storedName();
       Shape own = shape.field(name);
-      Object before = old == null ? null : object(old).getOrDefault(name, own.defaultValue);
+      Object before =
+          old == null || object(old).containsKey(name)
+              ? object(old).get(name)
+              : Floats.respelled(own, own.defaultValue);
       merged.put(name, merge(field.binding(), own, object(now).get(name), before));
     }
     Map<String, Object> unknown = new LinkedHashMap<>();
@@ -130,7 +135,7 @@ public final class Rewrite {
         boolean isDefault =
             own == null
                 ? shape.storedName(name).isPresent() // left by a mistaken field
-                : Objects.equals(own.defaultValue, field.getValue());
+                : own.isDefault(field.getValue());
         if (!isDefault && !record.removed().contains(name)) {
           unknown.put(name, field.getValue());
         }
@@ -153,6 +158,14 @@ public final class Rewrite {
         merged.put(name, field.defaultValue);
       }
     });
+    return merged;
+  }
+
+  private Object mergeCase(
+      Binding.OfSealed sealed, Shape shape, Map<String, Object> now, Map<String, Object> old) {
+    Map<String, Object> merged = new LinkedHashMap<>();
+    sealed.cases().forEach((name, record) ->
+        merged.compute(name, (_, _) -> merge(record, shape.field(name), now.get(name), old.get(name))));
     return merged;
   }
 

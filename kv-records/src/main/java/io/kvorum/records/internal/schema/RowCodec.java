@@ -12,20 +12,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of a table's rows or a queue's payloads, for one version of their record type. */
-public record RowCodec<R>(String name, Class<R> type, Binding.OfRecord binding, ParsedRows parsed)
+public record RowCodec<R>(String name, Class<R> type, Binding binding, Shape shape, ParsedRows parsed)
     implements Codec<R> {
 
-  public RowCodec(String name, Class<R> type, Binding.OfRecord binding) {
-    this(name, type, binding, new ParsedRows());
+  public RowCodec(String name, Class<R> type, Binding binding, Shape shape) {
+    this(name, type, binding, shape, new ParsedRows());
   }
 
   @Override
   public byte[] encode(R row) {
-    return bytes(rewrite(tree(row), binding.shape(), null));
+    return bytes(rewrite(tree(row), shape, null));
   }
 
   public byte[] bytes(Map<String, Object> tree) {
-    return StoredText.bytes(name, binding.shape(), tree);
+    return StoredText.bytes(name, shape, tree);
   }
 
   @Override

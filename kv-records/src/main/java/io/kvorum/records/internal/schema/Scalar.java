@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
+import java.util.List;
+import java.net.URI;
+import java.util.Currency;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
@@ -44,7 +47,7 @@ public record Scalar<T>(
     Function<T, String> printer,
     @Nullable Codec<T> order) {
 
-  private static final String ENUM = "enum";
+  static final String ENUM = "enum";
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
   private static final DateTimeFormatter MONTH =
       DateTimeFormatter.ofPattern("uuuu-MM", Locale.ROOT);
@@ -104,6 +107,8 @@ public record Scalar<T>(
         text -> Year.of(Integer.parseInt(text)),
         int64.as(n -> Year.of(n.intValue()), year -> (long) year.getValue()));
     add(MonthDay.class, MonthDay::parse, Codec.utf8().as(MonthDay::parse, MonthDay::toString));
+    add(Currency.class, Currency::getInstance, Codec.utf8().as(Currency::getInstance, Currency::toString));
+    add(URI.class, URI::create, Codec.utf8().as(URI::create, URI::toString));
     add(OffsetTime.class, OffsetTime::parse, null);
     add(Period.class, Period::parse, null);
     add(ZoneId.class, ZoneId::of, null);
@@ -171,19 +176,34 @@ public record Scalar<T>(
     return requireNonNull(order).encode(fromJson(node));
   }
 
+  /** The classes of a sealed type's cases, as an index takes and returns them. */
+  static Scalar<?> ofCases(Class<?> sealed, List<Class<?>> cases) {
+    return ofNames(
+        Object.class,
+        cases,
+        each -> cases.contains(each) ? ((Class<?>) each).getSimpleName() : "",
+        sealed.getSimpleName() + " has no case ");
+  }
+
   private static <E> Scalar<E> ofEnum(Class<E> type) {
-    Function<E, String> printer = constant -> ((Enum<?>) constant).name();
-    Map<String, E> constants = new HashMap<>();
-    for (E constant : type.getEnumConstants()) {
-      constants.put(printer.apply(constant), constant);
-    }
+    return ofNames(
+        type,
+        List.of(type.getEnumConstants()),
+        constant -> ((Enum<?>) constant).name(),
+        type.getSimpleName() + " has no constant ");
+  }
+
+  private static <E> Scalar<E> ofNames(
+      Class<E> type, List<? extends E> all, Function<E, String> printer, String unknown) {
+    Map<String, E> byName = new HashMap<>();
+    all.forEach(each -> byName.put(printer.apply(each), each));
     Function<String, E> parser =
         name -> {
-          E constant = constants.get(name);
-          if (constant == null) {
-            throw new IllegalArgumentException(type.getSimpleName() + " has no constant " + name);
+          E found = byName.get(name);
+          if (found == null) {
+            throw new IllegalArgumentException(unknown + name);
           }
-          return constant;
+          return found;
         };
     return new Scalar<>(ENUM, type, parser, printer, Codec.utf8().as(parser, printer));
   }

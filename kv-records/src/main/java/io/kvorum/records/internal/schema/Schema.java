@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
+import io.kvorum.records.internal.WrongPhase;
+import static java.util.Objects.requireNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.CodecException;
@@ -49,6 +51,9 @@ public final class Schema {
 
   /** Keeps out the releases that would write only one of the two tables of a migration. */
   private static final Json.Numeral MIGRATING_FORMAT = new Json.Numeral("3");
+
+  /** Keeps out the releases that cannot index a sealed type, a Currency or a URI. */
+  private static final Json.Numeral LATER_TYPES_FORMAT = new Json.Numeral("4");
 
   private static final String SUSPENDED = "beforeRename";
   private static final byte[] CLOSED_START = "{\"undo\"".getBytes(UTF_8);
@@ -121,6 +126,14 @@ public final class Schema {
     return schema;
   }
 
+  /** The schema that a transaction sees, even a closed one; null if no table has this name. */
+  public static @Nullable Schema ofTable(Transaction tx, String name) {
+    byte[] stored = tx.get(key(name));
+    return stored != null && describe(name, stored).filter(found -> !found.isQueue()).isPresent()
+        ? parse(name, stored)
+        : null;
+  }
+
   /** Parses a schema, even a closed one. */
   public static Schema parse(String name, byte[] stored) {
     try {
@@ -130,7 +143,7 @@ public final class Schema {
             name,
             "cannot read the stored schema: it has format "
                 + json.get("format")
-                + ", but this release reads format 1, and formats 2 and 3 with indexes");
+                + ", but this release reads format 1, and formats 2 to 4 with indexes");
       }
 
       return new Schema(name, json, stored);
@@ -142,15 +155,24 @@ public final class Schema {
   private static boolean hasKnownFormat(Map<String, Object> json) {
     Object format = json.get("format");
     return PLAIN_FORMAT.equals(format)
-        || ((EXTENDED_FORMAT.equals(format) || MIGRATING_FORMAT.equals(format))
+        || (Stream.of(EXTENDED_FORMAT, MIGRATING_FORMAT, LATER_TYPES_FORMAT).anyMatch(known -> known.equals(format))
             && json.containsKey("indexes"));
   }
 
-  /** Whether the schema is stored in format 1. */
+  /** Whether no index has {@code []} or {@code lower()}. */
   public boolean isPlain() {
-    return indexes.values().stream()
-        .flatMap(index -> index.fields().stream())
-        .allMatch(IndexedField::isPlain);
+    return indexedFields().allMatch(IndexedField::isPlain);
+  }
+
+  private Stream<IndexedField> indexedFields() {
+    return indexes.values().stream().flatMap(index -> index.fields().stream());
+  }
+
+  private Json.Numeral format() {
+    if (!indexedFields().allMatch(field -> field.hasEarlyType(row))) {
+      return LATER_TYPES_FORMAT;
+    }
+    return bindingMigration() != null ? MIGRATING_FORMAT : isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT;
   }
 
   /** Describes a stored value; empty if it is not a schema. */
@@ -272,10 +294,7 @@ public final class Schema {
     if (state == null || state.allowsUseOf(name)) {
       return this;
     }
-    throw new SchemaException(
-        name,
-        state
-            + (isReplaced()
+    throw WrongPhase.refusal(name, state + (isReplaced()
                 ? "; use the new table"
                 : "; use the old table until the migration's start() has returned"));
   }
@@ -319,6 +338,12 @@ public final class Schema {
 
   public boolean isSuspended() {
     return json.containsKey(SUSPENDED);
+  }
+
+  /** A mistaken field with the type that it had before any suspension. */
+  public MistakenField withType(MistakenField field) {
+    Shape typed = field.in(parse(name, requireNonNull(stored)).resumed().row);
+    return new MistakenField(field.path(), typed, field.name(), field.formerName());
   }
 
   /** Gives the suspended fields that still exist their types back. */
@@ -502,9 +527,7 @@ public final class Schema {
     Map<String, Object> all = new LinkedHashMap<>();
     indexes.forEach((index, definition) -> all.put(index, definition.toJson()));
     Map<String, Object> tree = new LinkedHashMap<>(json);
-    tree.put(
-        "format",
-        bindingMigration() != null ? MIGRATING_FORMAT : isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT);
+    tree.put("format", format());
     tree.put("row", row.toJson());
     tree.put("indexes", all);
     tree.put("dropped", dropped);

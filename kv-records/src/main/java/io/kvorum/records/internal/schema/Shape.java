@@ -26,6 +26,9 @@ public final class Shape {
   /** In a path, the step from a list or set to its elements. */
   public static final String ELEMENTS = "[]";
 
+  /** The type of a sealed interface. Its cases are fields, of which a value has exactly one. */
+  public static final String SEALED = "sealed";
+
   /** The name of the type; null until a version declares it. */
   public @Nullable String type;
 
@@ -35,12 +38,15 @@ public final class Shape {
   /** For a field, the other names that it has had in Java. */
   public final Set<String> aliases = new LinkedHashSet<>();
 
-  /** For an enum, or a map with enum keys, the constants of all versions. */
+  /** The constants of all versions for an enum or a map with enum keys; or the sealed cases. */
   public final Set<String> constants = new LinkedHashSet<>();
 
   public @Nullable Shape element;
   public boolean hasDefault;
   public @Nullable Object defaultValue;
+
+  /** Whether a version has declared this field as removed, and none has taken it up again. */
+  public boolean isRemoved;
 
   public static Shape fromJson(@Nullable Object node) {
     Map<String, Object> json = Json.object(node);
@@ -49,6 +55,7 @@ public final class Shape {
     shape.element = json.containsKey("of") ? fromJson(json.get("of")) : null;
     shape.hasDefault = json.containsKey("default");
     shape.defaultValue = json.get("default");
+ shape.isRemoved = json.containsKey("removed");
     shape.aliases.addAll(Json.strings(json.getOrDefault("aliases", List.of())));
     shape.constants.addAll(Json.strings(json.getOrDefault("constants", List.of())));
     Json.object(json.getOrDefault("fields", Map.of()))
@@ -65,7 +72,10 @@ public final class Shape {
     if (hasDefault) {
       json.put("default", defaultValue);
     }
-    if (!aliases.isEmpty()) {
+    if (isRemoved) {
+ json.put("removed", true);
+ }
+ if (!aliases.isEmpty()) {
       json.put("aliases", List.copyOf(aliases));
     }
     if (!constants.isEmpty()) {
@@ -81,6 +91,53 @@ public final class Shape {
 
   public Shape field(String storedName) {
     return requireNonNull(fields.get(storedName), storedName);
+  }
+
+  public boolean isSealed() {
+    return SEALED.equals(type);
+  }
+
+  /** The name of the one case that a value of a sealed type has. */
+  public static String caseOf(Object value) {
+    List<String> cases =
+        Json.object(value).entrySet().stream()
+            .filter(each -> each.getValue() != null)
+            .map(Map.Entry::getKey)
+            .toList();
+    if (cases.size() != 1) {
+      throw new IllegalArgumentException("expected one case of a sealed type, not " + cases.size());
+    }
+    return cases.getFirst();
+  }
+
+  /** The shape of the values in an index: a sealed type counts as the enum of its cases. */
+  public Shape indexed() {
+    if (!isSealed()) {
+      return this;
+    }
+    Shape cases = new Shape();
+    cases.type = Scalar.ENUM;
+    cases.constants.addAll(constants);
+    return cases;
+  }
+
+  /** Whether a stored value equals the default of this field. */
+  public boolean isDefault(@Nullable Object value) {
+    return Objects.equals(Floats.respelled(this, value), Floats.respelled(this, defaultValue));
+  }
+
+  /**
+   * The fields at any depth that are marked as removed, although a version has them.
+   *
+   * @param declares by the path as in {@link MistakenField}
+   */
+  public Stream<Shape> removedButDeclared(List<String> path, Predicate<List<String>> declares) {
+    Stream<Shape> inner =
+        element != null
+            ? element.removedButDeclared(below(path, ELEMENTS), declares)
+            : fields.keySet().stream()
+                .flatMap(name -> field(name).removedButDeclared(below(path, name), declares));
+    return isRemoved && declares.test(path) ? Stream.concat(Stream.of(this), inner) : inner;
   }
 
   /** The shape one step of a path below this one; null if there is none. */
@@ -188,7 +245,7 @@ public final class Shape {
         field.describeFields(),
         List.copyOf(field.constants),
         field.element == null ? List.of() : field.element.innermostConstants(),
-        field.hasDefault ? Json.text(field.defaultValue) : null);
+        field.hasDefault && !isSealed() ? Json.text(field.defaultValue) : null);
   }
 
   private List<String> innermostConstants() {
@@ -258,7 +315,7 @@ public final class Shape {
 
   /** The path of a field that makes two shapes incompatible, by the rules of {@link Binder}. */
   Optional<String> mismatchWith(Shape other, String path) {
-    if (hasDefault && other.hasDefault && !Objects.equals(defaultValue, other.defaultValue)) {
+    if (hasDefault && other.hasDefault && !isDefault(other.defaultValue)) {
       return Optional.of(path);
     } else if (type == null || other.type == null) {
       return Optional.empty();

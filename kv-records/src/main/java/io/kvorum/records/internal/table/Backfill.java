@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
+import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -52,7 +53,8 @@ public final class Backfill {
 
   private final RowStore table;
   private final BiConsumer<Transaction, KeyValue> action;
-  private final String subject;
+  private final String name;
+ private final String subject;
   private final byte[] stateKey;
   private final RowScan scan;
   private final StepLoop loop;
@@ -63,7 +65,8 @@ public final class Backfill {
   /** The action gets each row with its key in the store. */
   public Backfill(RowStore table, String name, BiConsumer<Transaction, KeyValue> action) {
     this.table = table;
-    this.action = action;
+    this.name = name;
+ this.action = action;
     subject = "backfill \"" + name + "\" of table \"" + table.name + "\"";
     stateKey = Description.backfillKey(table.name, name);
     scan = new RowScan(table);
@@ -91,9 +94,18 @@ public final class Backfill {
     List<KeyRange> rest = present.isEmpty() ? List.of() : List.of(present);
     return loop.commit((tx, step) -> {
       BackfillState state = stateIn(tx);
+      Schema schema = table.schema.read(tx);
+      state = state != null ? state : MovedBackfills.inOtherTable(tx, schema, name);
       if (state == null) {
-        state = new BackfillState(0, rest);
+        state = new BackfillState(0, rest, MovedBackfills.firstMarks(schema));
         tx.put(stateKey, state.bytes());
+      } else if (state.marks().contains(BackfillState.Mark.PARTLY_LOST)) {
+        throw new SchemaException(
+            table.name,
+            "a migration has kept only a part of the work of backfill \""
+                + name
+                + "\", so it can be neither repeated nor skipped. Remove this call, and do the"
+                + " missing work in a backfill with a new name");
       }
       return state;
     });
@@ -154,21 +166,23 @@ public final class Backfill {
     table.prefetch.rows(tx, () -> all.stream().limit(step.maxItems()).map(table::primaryKey));
     int done = 0;
     long rows = 0;
-    for (; done < all.size() && step.admit(); done++) {
-      rows += handle(tx, step, all.get(done), done) ? 1 : 0;
+ BackfillTrace trace = new BackfillTrace(table.name);
+ for (; done < all.size() && step.admit(); done++) {
+      rows += handle(tx, step, trace, all.get(done), done) ? 1 : 0;
     }
     state = listed.from().advanced(rows, done < all.size() ? all.get(done) : listed.next());
+ state = state.with(trace.remaining(state.marks()));
     tx.put(stateKey, state.bytes());
     return new Outcome(state, rows);
   }
 
   /** Returns false if the row is gone. */
-  private boolean handle(Transaction tx, Step step, byte[] key, int index) {
+  private boolean handle(Transaction tx, Step step, BackfillTrace trace, byte[] key, int index) {
     try {
       byte[] stored = tx.get(key);
       if (stored != null) {
         step.addBytes(stored.length); // it may have grown since the snapshot
-        action.accept(tx, new KeyValue(key, stored));
+        trace.run(() -> action.accept(tx, new KeyValue(key, stored)));
       }
       return stored != null;
     } catch (TryLaterException

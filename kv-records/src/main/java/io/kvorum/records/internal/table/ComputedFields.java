@@ -53,20 +53,21 @@ record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> co
       if (!indexesAlike(alone, stored, read, primaryKey)) {
         tree = Json.object(fill(schema.row, field.path(), tree, computed));
         if (!indexesAlike(alone, tree, read, primaryKey)) {
-          throw refusal(field, primaryKey);
+          throw refusal("changes the stored value of " + field.describe(schema.row), primaryKey);
         }
       }
     }
     String key = schema.keyField();
-    if (!Objects.equals(tree.get(key), stored.get(key)) || !readsAs(tree, read)) {
-      throw refusal(index.fields().get(0), primaryKey);
+    if (!Objects.equals(tree.get(key), stored.get(key))) {
+      throw refusal("changes the stored value of the key " + nameOf(key), primaryKey);
     }
+    checkReadsAs(tree, read, primaryKey);
     return tree;
   }
 
   /* The usual case, without encoding the other fields or any entry. */
   private boolean keepsIndexedFields(Object row, Map<String, Object> stored) {
-    for (Binding.Field field : codec.binding().fields()) {
+    for (Binding.Field field : ((Binding.OfRecord) codec.binding()).fields()) {
       String name = field.storedName();
       for (IndexedField indexed : index.fields()) {
         if (indexed.path().get(0).equals(name)
@@ -88,7 +89,7 @@ record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> co
   /** Copies the computed value at a path into a gap on that path. Changes no argument. */
   private static @Nullable Object fill(
       Shape shape, List<String> path, @Nullable Object stored, @Nullable Object computed) {
-    if (stored == null || stored.equals(shape.defaultValue) || stored.equals(List.of())) {
+    if (stored == null || shape.isDefault(stored) || stored.equals(List.of())) {
       return computed;
     } else if (path.isEmpty() || computed == null) {
       return stored;
@@ -110,16 +111,27 @@ record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> co
     return record;
   }
 
-  private boolean readsAs(Map<String, Object> tree, Map<String, Object> read) {
+  private void checkReadsAs(Map<String, Object> filled, Map<String, Object> read, byte[] primaryKey) {
+    Map<String, Object> again;
     try {
-      return read.equals(codec.binding().encode(codec.decode(tree)));
-    } catch (RuntimeException refusedByConstructor) {
-      return false;
+      again = Json.object(codec.binding().encode(codec.decode(filled)));
+    } catch (RuntimeException e) {
+      throw refusal("refuses the row once its computed value is stored (" + e + ")", primaryKey);
+    }
+    for (String field : read.keySet()) {
+      if (!Objects.equals(read.get(field), again.get(field))) {
+        throw refusal(
+            "gives " + nameOf(field) + " another value when it reads the filled row", primaryKey);
+      }
     }
   }
 
+  private String nameOf(String storedField) {
+    return schema.row.newestName(List.of(storedField));
+  }
+
   /* The id of an index is never used again, so no backfill with this name is complete. */
-  private InvalidArgumentException refusal(IndexedField field, byte[] primaryKey) {
+  private InvalidArgumentException refusal(String deed, byte[] primaryKey) {
     return new InvalidArgumentException(
         "index \""
             + index.name()
@@ -129,13 +141,11 @@ record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> co
             + table.show(primaryKey)
             + ": the constructor of "
             + codec.type().getSimpleName()
-            + " changes the stored value of "
-            + field.describe(schema.row)
-            + ". To overwrite such values, open the table without this index, and call"
+            + " " + deed + ". To overwrite such values, open the table without this index, and call"
             + " table.backfill(\"store-"
             + index.id()
             + "\", (tx, row) -> table.in(tx).update(row."
-            + schema.row.newestName(List.of(schema.keyField()))
+            + nameOf(schema.keyField())
             + "(), same -> same)). To keep them, index lower() or an added field");
   }
 }

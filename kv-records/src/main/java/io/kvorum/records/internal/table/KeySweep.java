@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
-/** Deletes or overwrites a range of a table's keys. */
+/** Deletes a range of a table's keys. */
 record KeySweep(RowStore table) {
 
   private static final int STEP_KEYS = 250;
@@ -19,30 +19,32 @@ record KeySweep(RowStore table) {
     try {
       table.kv.deletePrefix(prefix);
     } catch (UnsupportedOperationException onGuardedStore) {
-      inSteps(KeyRange.prefix(prefix), tx -> true, Transaction::delete);
+      deleteInSteps(KeyRange.prefix(prefix), tx -> true);
     }
   }
 
-  /** Writes each key, in transactions, as long as these find a condition to hold. */
-  void inSteps(
-      KeyRange all, Predicate<Transaction> condition, BiConsumer<Transaction, byte[]> write) {
+  /** Deletes keys, in transactions, as long as these find a condition to hold. Returns their number. */
+ long deleteInSteps(KeyRange all, Predicate<Transaction> condition) {
     String work = "a deletion in table \"" + table.name + "\"";
     StepLoop loop = new StepLoop(table.kv, work, STEP_KEYS, STEP_BYTES);
     RowScan scan = new RowScan(table);
+    long deleted = 0;
     for (KeyRange rest = all; rest != null; ) {
       KeyRange left = rest;
       List<KeyValue> page = loop.read(() -> scan.page(left, loop.size()).rows());
-      byte[] last =
+      List<KeyValue> done =
           loop.commit((tx, step) -> {
             if (page.isEmpty() || !condition.test(tx)) {
-              return null;
+              return List.of();
             }
             List<KeyValue> leading = step.admit(page, entry -> entry.key().length);
-            leading.forEach(entry -> write.accept(tx, entry.key()));
-            return leading.get(leading.size() - 1).key();
+            leading.forEach(entry -> tx.delete(entry.key()));
+            return leading;
           });
-      rest = last == null ? null : KeyRange.of(KeyRange.only(last).end(), all.end());
+      deleted += done.size();
+      rest = done.isEmpty() ? null : KeyRange.of(KeyRange.only(done.getLast().key()).end(), all.end());
     }
     loop.finished();
+    return deleted;
   }
 }

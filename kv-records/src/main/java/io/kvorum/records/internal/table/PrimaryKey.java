@@ -59,7 +59,7 @@ public record PrimaryKey<K>(Binding.Field field, Codec<K> codec) {
       StoredText.check(
           rows.name(),
           field.name(),
-          rows.binding().shape().field(field.storedName()),
+          rows.shape().field(field.storedName()),
           field.binding().encode(key));
       throw withoutField;
     }

@@ -72,11 +72,11 @@ public record ReadCheck(RowStore table) {
         : new RangeReader.OfStore(table.kv, options == null ? DefaultRead.OPTIONS : options);
   }
 
-  /** The new table of a migration may have a part of its rows, now or in an earlier state. */
+  /** A table of a migration may have a part of its rows, now or in an earlier state. */
   RangeReader beforeListing(RangeReader reader) {
     Schema known = table.schema.lastSeen();
     boolean isNewest = reader instanceof RangeReader.OfStore of && DefaultRead.is(of.options());
-    if (known.incoming == null || (isNewest && known.bindingMigration() == null)) {
+    if (known.bindingMigration() == null && (isNewest || known.incoming == null)) {
       return reader;
     }
     RangeReader pinned = reader.pinned(Schema.allKeys(table.name));
@@ -107,7 +107,7 @@ public record ReadCheck(RowStore table) {
 
       @Override
       public void apply(List<MapChange<K, V>> changes, long position) throws Exception {
-        // Of the rows that a migration has replaced, each has an expiry.
+        // A stored marker of a replaced row has an expiry.
         if (changes.stream().anyMatch(each -> each.isRemoval() || each.expiry().isPresent())) {
           table.schema.checkRead(newest);
         }

@@ -97,7 +97,7 @@ public final class RenameCorrection {
   }
 
   /** Binds the record as if its renames were accepted. */
-  public Binding.OfRecord bind(Transaction tx, Schema schema, Binder binder) {
+  public Binding bind(Transaction tx, Schema schema, Binder binder) {
     if (isAbandoned(tx, schema)) {
       schema.resume();
     }
@@ -139,13 +139,14 @@ public final class RenameCorrection {
     RowStore rows = new RowStore(kv, seen, showKey);
     Function<byte[], String> showRowKey = key -> showKey.apply(rows.primaryKey(key));
     RowScan scan = new RowScan(rows);
-    boolean isSuspended = kv.transact(tx -> suspend(tx, seen));
+    List<MistakenField> typed = fields.stream().map(seen::withType).toList();
+ boolean isSuspended = kv.transact(tx -> suspend(tx, seen));
     if (isSuspended
         && scan.check(
             "the check of the renamed fields of table \"" + table + "\"",
             scan.presentRows(),
             this::keepsLease,
-            page -> page.forEach(row -> check(row, showRowKey)))) {
+            page -> page.forEach(row -> check(row, typed, showRowKey)))) {
       cleared = fields.stream().map(MistakenField::path).toList();
     }
   }
@@ -179,15 +180,14 @@ public final class RenameCorrection {
     return token != null && Arrays.equals(tx.get(leaseKey), token);
   }
 
-  private void check(KeyValue row, Function<byte[], String> showRowKey) {
+  private void check(KeyValue row, List<MistakenField> typed, Function<byte[], String> showRowKey) {
     Map<String, Object> tree;
     try {
       tree = row.isLarge() ? Map.of() : Json.parse(row.value());
     } catch (IllegalArgumentException damaged) {
       return; // no version reads a value in it
     }
-    for (MistakenField field : fields) {
-      if (field.hasValueIn(tree)) {
+    for (MistakenField field : typed) { if (field.hasValueIn(tree)) {
         throw refusal(
             field,
             "row "

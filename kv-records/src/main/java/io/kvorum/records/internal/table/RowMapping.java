@@ -62,11 +62,28 @@ public record RowMapping<A, B>(
     return mapping(key, () -> from.codec().tree(row).equals(treeOfBack(twin)));
   }
 
+  /** Whether a twin is exactly what a row maps to, so that it holds nothing more. */
+  boolean mapsTo(byte[] key, A row, B twin) {
+    return mapping(key, () -> to.codec().tree(there.apply(row)).equals(to.codec().tree(twin)));
+  }
+
+  /**
+   * Whether a write has set a value that the other table cannot hold.
+   *
+   * @param before null for an insert
+   */
+  boolean addsUnmapped(byte[] key, A row, @Nullable A before) {
+    Map<String, Object> tree = from.codec().tree(row);
+    List<List<String>> changed = differences(tree, before == null ? null : from.codec().tree(before));
+    return mapping(key, () -> differences(tree, treeOfBack(there.apply(row)))).stream()
+        .anyMatch(path -> overlaps(path, changed));
+  }
+
   private B checked(byte[] key, A row, B twin) {
     if (isForward) {
       List<List<String>> lost = differences(from.codec().tree(row), treeOfBack(twin));
       if (!lost.isEmpty()) {
-        String field = from.codec().binding().shape().newestName(lost.get(0).subList(0, 1));
+        String field = from.codec().shape().newestName(lost.get(0).subList(0, 1));
         throw new IllegalArgumentException("mapping it there and back changes field " + field);
       }
     } else if (!Arrays.equals(from.keyOf(back.apply(twin)), key)) {

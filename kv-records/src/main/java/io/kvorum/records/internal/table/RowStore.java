@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.records.internal.WrongPhase;
+import io.kvorum.api.internal.text.CommandText;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
@@ -59,8 +62,7 @@ public final class RowStore {
   public final SchemaGuard schema;
   public final RowPrefetch prefetch = new RowPrefetch(this);
 
-  /** The migrations that this instance has declared, by the name of their other table. */
-  final Map<String, Supplier<TwinRows<?, ?>>> twins;
+  final MigrationLinks links;
 
   private final Function<byte[], String> showKey;
 
@@ -69,7 +71,7 @@ public final class RowStore {
 
   /** For a tool, which may write any field. */
   public RowStore(ReplicatedKv kv, Schema schema, Function<byte[], String> showKey) {
-    this(kv, schema, showKey, path -> true, Map.of());
+    this(kv, new SchemaGuard(kv, schema, path -> true, false), showKey, new MigrationLinks());
   }
 
   /**
@@ -80,16 +82,14 @@ public final class RowStore {
       Schema schema,
       Function<byte[], String> showKey,
       Predicate<List<String>> declares,
-      Map<String, Supplier<TwinRows<?, ?>>> twins) {
-    this(kv, new SchemaGuard(kv, schema, declares), showKey, twins);
+      MigrationLinks links) { this(kv, new SchemaGuard(kv, schema, declares, true), showKey, links);
   }
 
   private RowStore(
       ReplicatedKv kv,
       SchemaGuard schema,
       Function<byte[], String> showKey,
-      Map<String, Supplier<TwinRows<?, ?>>> twins) {
-    this.twins = twins;
+      MigrationLinks links) { this.links = links;
     this.kv = kv;
     this.schema = schema;
     this.showKey = showKey;
@@ -101,7 +101,7 @@ public final class RowStore {
 
   /** This store for a table whose indexes have now been built. */
   public RowStore reopened() {
-    return new RowStore(kv, schema.reopened(), showKey, twins);
+    return new RowStore(kv, schema.reopened(), showKey, links);
   }
 
   public RowWrite read(Transaction tx, byte[] primaryKey) {
@@ -149,16 +149,34 @@ public final class RowStore {
 
   /** Refuses a writer that could not keep the other table of a migration current. */
   TwinRows<?, ?> twinsIn(MigrationState state) {
-    Supplier<TwinRows<?, ?>> declared =
-        twins.get(name.equals(state.from()) ? state.to() : state.from());
-    if (declared == null) {
-      throw new SchemaException(
-          name,
-          state
-              + ", so only an instance that declares it with migratedFrom can write. Finish the"
-              + " migration with start() and complete(), or call rollBack()");
+    String other = state.otherThan(name);
+    if (!links.twins.containsKey(other)) {
+      links.awaitExpected();
     }
-    return declared.get();
+    TwinRows<?, ?> declared = links.twins.get(other);
+    if (declared == null) {
+      throw undeclared(state);
+    }
+    return declared;
+  }
+
+  SchemaException undeclared(MigrationState state) {
+    return WrongPhase.refusal(
+        name,
+        state
+            + ", so only an instance that declares it with migratedFrom can write. Finish the"
+            + " migration with start() and complete(), or roll it back with rollBack() or "
+            + CommandText.about("tables rollback", name));
+  }
+
+  /** Whether a row is stored, whatever the phase of a migration. */
+  boolean hasRows(Transaction tx) {
+    return !tx.scan(KeyRange.prefix(rowPrefix), 1).isEmpty();
+  }
+
+  /** Whether a migration from this table may be about to find it replaced. */
+  public boolean awaitsDeclaration() {
+    return links.isExpecting() && schema.lastSeen().outgoing == null;
   }
 
   boolean hasStaleEntries() {

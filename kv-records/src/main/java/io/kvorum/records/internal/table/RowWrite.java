@@ -54,7 +54,7 @@ public final class RowWrite {
     schema = table.schema.readToWrite(tx);
     migration = isTwin ? null : schema.checkHasAllRows().bindingMigration();
     stored = tx.get(key);
-  }
+ table.links.noteWrite(); }
 
   public boolean exists() {
     return stored != null;

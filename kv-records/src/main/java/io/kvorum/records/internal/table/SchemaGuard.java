@@ -38,6 +38,9 @@ public final class SchemaGuard {
   /** Saves parsing the schema. It is used only if its bytes are the ones that a call has read. */
   private volatile Schema lastParsed;
 
+  /** Whether the writer has taken up a removed field, and the schema may not know that yet. */
+  private volatile boolean revives;
+
   /**
    * A bit for each of the last eight reads of a row that missed it. Only a hint, so it may race.
    */
@@ -45,8 +48,10 @@ public final class SchemaGuard {
 
   /**
    * @param declares whether the writer's record has the field at a path
+   * @param isVersion false for a tool, which has no record
    */
-  SchemaGuard(ReplicatedKv kv, Schema schema, Predicate<List<String>> declares) {
+  SchemaGuard(ReplicatedKv kv, Schema schema, Predicate<List<String>> declares, boolean isVersion) {
+    revives = isVersion && schema.row.removedButDeclared(List.of(), declares).findAny().isPresent();
     this.kv = kv;
     this.declares = declares;
     name = schema.name;
@@ -59,12 +64,17 @@ public final class SchemaGuard {
 
   /** A guard that treats the last schema seen as the one that the table was opened with. */
   SchemaGuard reopened() {
-    return new SchemaGuard(kv, lastSeen, declares);
+    return new SchemaGuard(kv, lastSeen, declares, revives);
   }
 
   /** The schema that some call has read last. It may be outdated. */
   Schema lastSeen() {
     return lastSeen;
+  }
+
+  /** Reads the newest schema. */
+  Schema newest() {
+    return parse(kv.get(schemaKey, ReadOptions.linearizable()));
   }
 
   /** Whether a read of a row should fetch the schema too, which it needs if it misses. */
@@ -105,7 +115,7 @@ public final class SchemaGuard {
 
   /**
    * Checks the schema in the state that a reader shows. Unlike a write, a read of rows goes on in a
-   * closed table, and may see a moment before the table existed.
+   * closed table, and may see a moment before the table existed, unless a migration has brought its rows from another table.
    */
   Schema checkRead(RangeReader reader) {
     KeyValue entry = reader.entries(List.of(schemaKey)).get(0);
@@ -126,8 +136,12 @@ public final class SchemaGuard {
       byte[] newest = kv.get(schemaKey, ReadOptions.linearizable());
       if (newest == null || !Schema.parse(name, newest).continues(seen)) {
         throw seen.deleted();
-      }
-      return seen;
+      } else if (seen.incoming != null && !seen.incoming.hasNeededNoCall()) {
+        throw new SchemaException(
+            name,
+            "the table did not exist at the read timestamp; its rows were in table \""
+                + seen.incoming.from()
+                + "\""); } return seen.checkHasAllRows();
     } else if (!isPending && !schema.describe().isClosed()) {
       lastSeen = schema;
     }
@@ -148,6 +162,9 @@ public final class SchemaGuard {
 
   /** As {@link #read}, but refuses a schema that was put back to before the table was opened. */
   Schema readToWrite(Transaction tx) {
+    if (revives) {
+      reviveFields(tx);
+    }
     Schema schema = read(tx);
     if (schema.equals(lastWritable)) {
       return schema;
@@ -160,7 +177,7 @@ public final class SchemaGuard {
       return readToWrite(tx);
     }
     // If the transaction has merely begun before the open, it will conflict and run again.
-    Schema newest = parse(kv.get(schemaKey, ReadOptions.linearizable()));
+    Schema newest = newest();
     Optional<String> lost = newest.lostSince(opened, declares);
     if (lost.isPresent() && isLostByRename(newest)) {
       throw new SchemaException(
@@ -177,6 +194,17 @@ public final class SchemaGuard {
               + ", which this instance needs; restart this instance, or open the table again");
     }
     return newest;
+  }
+
+  private void reviveFields(Transaction tx) {
+    if (read(tx).row.removedButDeclared(List.of(), declares).findAny().isPresent()) {
+      change(
+          tx,
+          schema ->
+              schema.row.removedButDeclared(List.of(), declares).forEach(field -> field.isRemoved = false));
+    } else if (!tx.internals().isPending(schemaKey)) {
+      revives = false;
+    }
   }
 
   private boolean isLostByRename(Schema schema) {

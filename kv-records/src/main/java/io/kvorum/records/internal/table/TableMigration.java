@@ -1,110 +1,132 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import static java.util.Objects.requireNonNull;
-
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.KvException;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.Transaction;
-import io.kvorum.records.Migration;
-import io.kvorum.records.MigrationException;
-import io.kvorum.records.SchemaException;
-import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.schema.Index;
-import io.kvorum.records.internal.schema.Schema;
-import java.util.ArrayList;
+import static java.util.Objects.requireNonNull;
+import io.kvorum.records.MigrationException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.StepLoop;
+import io.kvorum.records.Migration;
 import java.util.List;
-import java.util.UUID;
-import org.jspecify.annotations.Nullable;
-
-/** The phases of a migration. {@link TwinRows} keeps its two tables current. */
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.api.KvException;
+import java.util.ArrayList;
+import io.kvorum.api.Transaction;
+/**
+ * The calls of a migration. {@link MigrationPhases} stores its phase, and {@link TwinRows} keeps its
+ * two tables current.
+ */
 public final class TableMigration implements Migration {
+  static final int MAX_PROBLEMS = 10_000;
+  private static final int STEP_ROWS = 250;
+  private static final int STEP_BYTES = 1 << 20;
 
-  /*
-   * Both schemas store the same state, and each write reads both, so a change of phase needs no
-   * waiting period. Each transaction of a call checks the state that the call has begun with. No
-   * state comes twice, so a call that was overtaken changes nothing.
-   *
-   * A table is emptied in a phase of its own, in which writes discard their twins. So a row that a
-   * read finds is right in any phase, and only a read that finds nothing needs the schema.
-   */
-
-  private static final int MAX_PROBLEMS = 10_000;
-
+  private final RowMapping<?, ?> mapping;
   private final TwinRows<?, ?> ofOldRows;
   private final TwinRows<?, ?> ofNewRows;
   private final RowStore source;
   private final RowStore target;
+  private final MigrationPhases phases;
   private final ReplicatedKv kv;
 
   /** Lets both tables write each other. */
   public TableMigration(RowMapping<?, ?> mapping) {
+    this.mapping = mapping;
     ofOldRows = new TwinRows<>(mapping);
     ofNewRows = new TwinRows<>(mapping.reversed());
     source = ofOldRows.table();
     target = ofNewRows.table();
+    phases = new MigrationPhases(source, target);
     kv = target.kv;
-    source.twins.put(target.name, () -> ofOldRows);
-    target.twins.put(source.name, () -> ofNewRows);
-  }
-
-  /** Only a new table becomes a target. So all its users know that it may lack rows. */
-  public static void declare(Schema target, String source) {
-    MigrationState state = target.incoming;
-    if (target.isNew()) {
-      target.incoming = new MigrationState(source, target.name, Phase.DECLARED, "");
-    } else if (state == null || !state.from().equals(source)) {
-      throw new SchemaException(
-          target.name,
-          "a migration from \"" + source + "\" needs a new table; choose another name");
-    }
-  }
-
-  /** For a migration whose other table no longer has its state. */
-  static SchemaException parted(MigrationState state) {
-    return new SchemaException(
-        state.to(),
-        state
-            + ", but one of its tables was deleted or undone. To keep only the new table, call"
-            + " complete(). To keep only the old one, delete the new one with deletePrefix, open"
-            + " it again, and call rollBack()");
+    source.links.twins.put(target.name, ofOldRows);
+    target.links.twins.put(source.name, ofNewRows);
   }
 
   @Override
   public Phase phase() {
-    return kv.transact(this::stateIn).phase();
+    return phases.state().phase();
+  }
+
+  @Override
+  public List<String> dryRun() {
+    return phases.state().allowsUseOf(source.name) ? new DryRun<>(mapping).problems() : List.of();
   }
 
   @Override
   public void start() {
-    MigrationState state = kv.transact(this::begin);
+    MigrationState state = phases.state();
     if (state.phase() == Phase.COPYING) {
+      discardOutdated();
+      state = phases.state();
+    } else {
+      state = kv.transact(this::begin);
+    }
+    while (state.phase() == Phase.COPYING) { // again, if another call has begun a new run
       copy(state);
       verify(state);
-      state = advance(state, Phase.READY);
+      state = phases.advance(state, Phase.READY);
     }
     if (!state.allowsUseOf(target.name)) {
-      throw refusal(state, "a rollback has overtaken the start; call rollBack(), and start again");
+      throw phases.refusal(
+          state, "a rollback has overtaken the start; call rollBack(), and start again");
     }
   }
 
   private MigrationState begin(Transaction tx) {
-    MigrationState state = stateIn(tx);
-    if (state.phase() == Phase.COPYING && !isShared(tx, state)) {
-      throw parted(state);
-    } else if (state.phase() != Phase.DECLARED) {
+    MigrationState state = phases.stateIn(tx);
+    if (state.phase() != Phase.DECLARED) {
       return state;
     }
     MigrationState other = source.schema.read(tx).bindingMigration();
     if (other != null) {
       throw other.to().equals(target.name)
-          ? parted(other)
-          : refusal(other, "a table can be in only one migration at a time");
+          ? MigrationPhases.parted(other)
+          : phases.refusal(other, "a table can be in only one migration at a time");
     }
-    String run = UUID.randomUUID().toString();
-    return store(tx, new MigrationState(source.name, target.name, Phase.COPYING, run), true);
+    return phases.store(tx, state.inNewRun(Phase.COPYING), true);
+  }
+
+  /*
+   * An earlier call may have had another mapping. Its rows go first, because they may hold the keys
+   * and the unique values that the right rows need.
+   */
+  private void discardOutdated() {
+    String work = "the check of the rows that were copied to table \"" + target.name + "\"";
+    StepLoop loop = new StepLoop(kv, work, STEP_ROWS, STEP_BYTES);
+    RowScan scan = new RowScan(target);
+    scan.check(
+        work,
+        scan.presentRows(),
+        (tx, _) -> isCopying(tx),
+        page -> {
+          for (List<byte[]> rest = ofNewRows.suspects(page, true); !rest.isEmpty(); ) {
+            List<byte[]> waiting = rest;
+            int done = loop.commit((tx, step) -> discard(tx, step.admit(waiting, key -> key.length)));
+            rest = rest.subList(done, rest.size());
+          }
+        });
+    loop.finished();
+  }
+
+  /* A call that has begun to copy may have passed these rows, so it must not reach READY. */
+  private int discard(Transaction tx, List<byte[]> rowKeys) {
+    boolean hasDiscarded = false;
+    for (byte[] key : isCopying(tx) ? rowKeys : List.<byte[]>of()) {
+      hasDiscarded |= ofNewRows.discardIfOutdated(tx, key);
+    }
+    MigrationState state = phases.stateIn(tx);
+    if (hasDiscarded && tx.get(phases.progressOfCopy(state)) != null) {
+      phases.store(tx, state.inNewRun(Phase.COPYING), true);
+    }
+    return rowKeys.size();
+  }
+
+  private boolean isCopying(Transaction tx) {
+    MigrationState state = phases.stateIn(tx);
+    if (state.phase() == Phase.COPYING && !phases.isShared(tx, state)) {
+      throw MigrationPhases.parted(state);
+    }
+    return state.phase() == Phase.COPYING;
   }
 
   /* Leaves out the rows that cannot be copied. The verification finds them, also after a crash. */
@@ -112,148 +134,82 @@ public final class TableMigration implements Migration {
     try {
       new Backfill(
               source,
-              backfillOf(state),
+              MovedBackfills.nameOfCopy(state),
               (tx, row) -> {
-                require(tx, state);
-                var _ = ofOldRows.reconcile(tx, row.key());
+                if (!phases.isCurrent(tx, state)) {
+                  throw MigrationPhases.parted(state);
+                }
+                var _ = ofOldRows.reconcile(tx, row.key(), true);
               })
           .run();
     } catch (KvException e) {
-      if (kv.transact(this::stateIn).equals(state)) {
+      if (phases.state().equals(state)) {
         throw e;
       }
+      kv.transact(tx -> {
+        tx.delete(phases.progressOfCopy(state)); // the backfill may have begun after its run ended
+        return null;
+      });
     }
   }
 
   @Override
   public void complete() {
-    MigrationState state = kv.transact(this::stateIn);
+    MigrationState state = phases.state();
     if (state.phase() == Phase.READY) {
+      MigrationState ready = state;
+      kv.transact(tx -> { // before the long comparison
+        if (phases.isCurrent(tx, ready)) {
+          phases.checkNothingEnds(tx, ready);
+        }
+        return null;
+      });
       verify(state);
-      state = advance(state, Phase.COMPLETING);
+      state = phases.advance(state, Phase.COMPLETING);
     }
     if (state.phase() == Phase.COMPLETING) {
-      MigrationState completing = state;
-      if (kv.transact(tx -> isShared(tx, completing))) {
-        KeySweep sweep = new KeySweep(source);
-        sweep.inSteps(
-            new RowScan(source).presentRows(),
-            tx -> isCurrent(tx, completing),
-            TwinRows::markMoved);
-        sweep.deleteAll(requireNonNull(Index.allEntries(source.name).start()));
+      if (phases.handOver(state)) {
+        new KeySweep(source).deleteAll(source.rowPrefix);
       }
-      state = advance(state, Phase.COMPLETE);
+      state = phases.advance(state, Phase.COMPLETE);
     }
     if (state.phase() != Phase.COMPLETE) {
-      throw refusal(state, "complete() needs a start() that has succeeded");
+      throw phases.refusal(state, "complete() needs a start() that has succeeded");
     }
-  }
-
-  @Override
-  public void rollBack() {
-    MigrationState state = kv.transact(this::beginRollback);
-    if (state.phase() != Phase.ROLLING_BACK) {
-      return;
+    if (phases.handOver(state)) {
+      // A deletion in several groups may have missed a new twin, and 0.11 has left its markers.
+      new KeySweep(source).deleteAll(source.rowPrefix);
+      new KeySweep(source).deleteAll(requireNonNull(Index.allEntries(source.name).start()));
     }
-    // A deletion of the prefix could arrive late, after another call has filled the table again.
-    for (KeyRange keys :
-        List.of(
-            KeyRange.prefix(target.rowPrefix),
-            Index.allEntries(target.name),
-            KeyRange.prefix(Description.backfillKey(target.name, "")))) {
-      new KeySweep(target).inSteps(keys, tx -> stateIn(tx).equals(state), Transaction::delete);
-    }
-    var _ = advance(state, Phase.DECLARED);
-  }
-
-  private MigrationState beginRollback(Transaction tx) {
-    MigrationState state = stateIn(tx);
-    if (state.phase() == Phase.DECLARED) {
-      MigrationState left = source.schema.read(tx).outgoing;
-      // The source is still marked if the target was deleted meanwhile.
-      return store(
-          tx,
-          state,
-          left != null && left.to().equals(target.name) && left.allowsUseOf(source.name));
-    } else if (!state.allowsUseOf(source.name)) {
-      throw refusal(state, "the old rows are deleted, so it cannot be rolled back");
-    } else if (!isShared(tx, state)) {
-      throw parted(state);
-    }
-    return store(tx, state.in(Phase.ROLLING_BACK), true);
   }
 
   /** Throws if rows are not in order. Ends early if the state has changed. */
   private void verify(MigrationState state) {
     List<String> problems = new ArrayList<>();
     for (TwinRows<?, ?> rows : List.of(ofOldRows, ofNewRows)) {
+      boolean recopies = state.phase() == Phase.COPYING && rows.equals(ofOldRows);
       RowScan scan = new RowScan(rows.table());
       scan.check(
           "the check of table \"" + rows.table().name + "\" for its migration",
           scan.presentRows(),
-          (tx, isHeartbeatDue) -> problems.size() < MAX_PROBLEMS && isCurrent(tx, state),
+          (tx, _) -> problems.size() < MAX_PROBLEMS && phases.isCurrent(tx, state),
           page -> {
-            for (byte[] key : rows.suspects(page)) {
+            for (byte[] key : rows.suspects(page, recopies)) {
               String problem =
-                  kv.transact(tx -> isCurrent(tx, state) ? rows.reconcile(tx, key) : null);
+                  kv.transact(tx -> phases.isCurrent(tx, state) ? rows.reconcile(tx, key, recopies) : null);
               if (problem != null && problems.size() < MAX_PROBLEMS) {
                 problems.add(problem);
               }
             }
           });
     }
-    if (!problems.isEmpty() && kv.transact(tx -> isCurrent(tx, state))) {
+    if (!problems.isEmpty() && kv.transact(tx -> phases.isCurrent(tx, state))) {
       throw new MigrationException(target.name, problems);
     }
   }
 
-  /** Returns the stored state, which is the next one unless another call has come first. */
-  private MigrationState advance(MigrationState expected, Phase next) {
-    return kv.transact(tx -> {
-      MigrationState state = stateIn(tx);
-      boolean isShared = isShared(tx, state);
-      if (!state.equals(expected)) {
-        return state;
-      } else if (next == Phase.READY && !isShared) {
-        throw parted(state);
-      }
-      return store(tx, state.in(next), isShared);
-    });
-  }
-
-  private MigrationState store(Transaction tx, MigrationState state, boolean alsoInSource) {
-    target.schema.change(tx, schema -> schema.incoming = state);
-    if (alsoInSource) {
-      @Nullable MigrationState outgoing = state.phase() == Phase.DECLARED ? null : state;
-      source.schema.change(tx, schema -> schema.outgoing = outgoing);
-      tx.delete(Description.backfillKey(source.name, backfillOf(state)));
-    }
-    return state;
-  }
-
-  private MigrationState stateIn(Transaction tx) {
-    return requireNonNull(target.schema.read(tx).incoming);
-  }
-
-  private boolean isShared(Transaction tx, MigrationState state) {
-    return state.equals(source.schema.read(tx).outgoing);
-  }
-
-  private boolean isCurrent(Transaction tx, MigrationState state) {
-    return stateIn(tx).equals(state) && isShared(tx, state);
-  }
-
-  private void require(Transaction tx, MigrationState state) {
-    if (!isCurrent(tx, state)) {
-      throw parted(state);
-    }
-  }
-
-  private static String backfillOf(MigrationState state) {
-    return "migration-" + state.run();
-  }
-
-  private SchemaException refusal(MigrationState state, String problem) {
-    return new SchemaException(target.name, state + "; " + problem);
+  @Override
+  public void rollBack() {
+    phases.rollBack();
   }
 }

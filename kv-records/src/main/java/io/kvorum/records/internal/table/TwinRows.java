@@ -33,18 +33,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) no stored row is stale: each write changes the row's twin, or discards it if
  * its table is being emptied; (2) from the phase COPYING on, a new row has a twin, and a row keeps
- * its twin, so one pass over the rows proves that all have one; (3) a write that fails leaves both
+ * its twin within one run, so one pass over the rows proves that all have one; (3) a write that fails leaves both
  * tables as they were.
  */
 public final class TwinRows<A, B> {
 
-  /**
-   * Takes the place of an old row. A running instance of release 0.10 reads a row without the
-   * schema. It cannot decode this value, whereas it would take a deleted row for an absent one.
-   */
+  /** Release 0.11 has stored this in the place of each old row, for 30 days. */
   static final String MOVED = "{}";
-
-  private static final Duration MOVED_FOR = Duration.ofDays(30);
 
   /** A stored row of the other table. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -60,9 +55,7 @@ public final class TwinRows<A, B> {
     to = mapping.to();
   }
 
-  static void markMoved(Transaction tx, byte[] rowKey) {
-    tx.put(rowKey, MOVED.getBytes(UTF_8), MOVED_FOR);
-  }
+  
 
   RowStore table() {
     return from.store();
@@ -83,36 +76,68 @@ public final class TwinRows<A, B> {
       Expiry expiry,
       Runnable ofRow) {
     if (!state.equals(to.store().schema.read(tx).bindingMigration())) {
-      throw TableMigration.parted(state);
-    } else if (state.phase() == Phase.COMPLETING) {
-      Stream.of(old == null ? null : from.parse(key, old), next)
-          .filter(Objects::nonNull)
-          .map(tree -> to.store().rowKey(mapping.twinKey(key, from.decode(key, tree))))
-          .forEach(rowKey -> markMoved(tx, rowKey));
+      throw MigrationPhases.parted(state);
+    } else if (state.phase() == Phase.COMPLETING && leavesOldTable(tx, key, old, next)) {
       ofRow.run();
       return;
     }
+    boolean hasAllTwins = state.allowsUseOf(state.to());
     Twin<B> twin = null;
     try {
       twin = old == null ? null : twinOf(key, from.decode(key, old), tx::get);
     } catch (InvalidArgumentException | CodecException unfit) {
-      if (state.phase() == Phase.READY) {
-        throw unfit; // another version has given it a twin
+      if (hasAllTwins) { throw unfit; // another version has given it a twin
       }
     }
     // A row that still waits for the copy may be a collision, which an edit must be able to mend.
     boolean hasTwin =
-        state.phase() == Phase.READY
-            || (state.phase() == Phase.COPYING && (old == null || twin != null));
+        hasAllTwins || (state.phase() == Phase.COPYING && (old == null || twin != null));
     B row = null;
     if (next != null && hasTwin) {
       A changed = from.decode(key, next);
       row =
-          twin == null
-              ? mapping.map(key, changed)
+          twin == null || !hasAllTwins ? mapping.map(key, changed)
               : mapping.map(key, changed, from.decode(key, requireNonNull(old)), twin.row());
     }
+    BackfillTrace trace = BackfillTrace.of(state.to());
+    if (trace != null && (mapping.isForward() || changes(tx, twin, row, expiry))) {
+      trace.changesOldRows = true;
+    }
+    if (trace != null && !mapping.isForward() && next != null) {
+      A before = old == null ? null : from.decode(key, old);
+      trace.fillsNewFields |= mapping.addsUnmapped(key, from.decode(key, next), before);
+    }
     replace(tx, key, twin, row, expiry, ofRow);
+  }
+
+  /*
+   * A page of a listing reads no schema, so the old table must be whole or empty. Its rows stay
+   * current until they are deleted all at once. Returns true once the deletion has begun.
+   */
+  private boolean leavesOldTable(
+      Transaction tx, byte[] key, byte @Nullable [] old, @Nullable Map<String, Object> next) {
+    if (!to.store().hasRows(tx)) {
+      return true;
+    }
+    List<byte[]> twinKeys =
+        Stream.of(old == null ? null : from.parse(key, old), next)
+            .filter(Objects::nonNull)
+            .map(tree -> to.store().rowKey(mapping.twinKey(key, from.decode(key, tree))))
+            .toList();
+    List<KeyValue> twins = tx.getAll(twinKeys);
+    if (twins.stream().noneMatch(twin -> twin.valueLength() == MOVED.length())) {
+      return false;
+    }
+    twins.stream().filter(twin -> twin.valueLength() != MOVED.length()).forEach(twin -> tx.delete(twin.key()));
+    return true;
+  }
+
+  private boolean changes(Transaction tx, @Nullable Twin<B> twin, @Nullable B row, Expiry expiry) {
+    return twin == null
+        || row == null
+        || !to.codec().tree(row).equals(to.codec().tree(twin.row()))
+        || expiry.timeToLive() != null
+        || (!expiry.isKept() && tx.expireAt(to.store().rowKey(twin.key())) != expiry.timestamp());
   }
 
   /* A body may catch a refusal and commit. Taking a write back needs no further keys. */
@@ -162,12 +187,17 @@ public final class TwinRows<A, B> {
     return new RowWrite(to.store(), tx, key, true);
   }
 
-  /** Gives an old row its twin, if it has none. Returns why the row is not in order; else null. */
-  @Nullable String reconcile(Transaction tx, byte[] rowKey) {
+  /**
+   * Gives an old row its twin, if it has none. Returns why the row is not in order; else null.
+   *
+   * @param isCopying whether nobody can have written the new table, so that a twin must be exactly
+   *     the mapped row
+   */
+  @Nullable String reconcile(Transaction tx, byte[] rowKey, boolean isCopying) {
     byte[] key = from.store().primaryKey(rowKey);
     byte[] stored = tx.get(rowKey);
     try {
-      if (stored == null || isInOrder(key, stored, tx::get)) {
+      if (stored == null || isInOrder(key, stored, isCopying, tx::get)) {
         return null;
       } else if (!mapping.isForward()) {
         // In different groups, twins expire by different clocks.
@@ -178,29 +208,47 @@ public final class TwinRows<A, B> {
       B row = mapping.map(key, from.decode(key, stored));
       byte[] newKey = to.keyOf(row);
       Twin<B> holder = read(newKey, tx::get);
-      if (holder == null) {
-        replace(tx, key, null, row, Expiry.KEPT, () -> {});
-        return null;
+      byte[] owner = holder == null ? key : mapping.reversed().twinKey(newKey, holder.row());
+      if (!Arrays.equals(owner, key)) {
+        return collision(key, owner, newKey);
+      } else if (holder != null && !isCopying) {
+        return from.show(key) + " differs from " + to.show(newKey);
       }
-      byte[] owner = mapping.reversed().twinKey(newKey, holder.row());
-      return Arrays.equals(owner, key)
-          ? from.show(key) + " differs from " + to.show(newKey)
-          : from.show(key)
-              + " collides with row "
-              + from.keys().show(owner)
-              + ": both would be "
-              + to.show(newKey);
+      replace(tx, key, holder, row, Expiry.KEPT, () -> {});
+      return null;
     } catch (InvalidArgumentException
         | CodecException
         | DuplicateKeyException
         | SchemaException e) {
-      String reason = String.valueOf(e.getMessage());
-      return reason.startsWith(from.show(key)) ? reason : from.show(key) + ": " + reason;
+      return problem(key, e);
     }
   }
 
-  /** The keys of those rows that {@link #reconcile} must see. Reads outside a transaction. */
-  List<byte[]> suspects(List<KeyValue> rows) {
+  String collision(byte[] key, byte[] owner, byte[] newKey) {
+    return from.show(key)
+        + " collides with row "
+        + from.keys().show(owner)
+        + ": both would be "
+        + to.show(newKey);
+  }
+
+  String problem(byte[] key, RuntimeException refusal) {
+    String reason = String.valueOf(refusal.getMessage());
+    return reason.startsWith(from.show(key)) ? reason : from.show(key) + ": " + reason;
+  }
+
+  /** Removes a new row unless it is exactly what an old row maps to. Returns whether it has. */
+  boolean discardIfOutdated(Transaction tx, byte[] rowKey) {
+    List<KeyValue> row = tx.getAll(List.of(rowKey));
+    if (failing(row, (key, stored) -> isInOrder(key, stored, true, tx::get)).isEmpty()) {
+      return false;
+    }
+    new RowWrite(from.store(), tx, from.store().primaryKey(rowKey), true).remove();
+    return true;
+  }
+
+  /** The keys of those rows that may not be in order. Reads outside a transaction. */
+  List<byte[]> suspects(List<KeyValue> rows, boolean isCopying) {
     List<byte[]> twinKeys = new ArrayList<>();
     failing(
         rows,
@@ -208,7 +256,7 @@ public final class TwinRows<A, B> {
             twinKeys.add(to.store().rowKey(mapping.twinKey(key, from.decode(key, stored)))));
     ValuesByKey twins =
         new ValuesByKey(twinKeys.isEmpty() ? List.of() : to.store().kv.getAll(twinKeys));
-    return failing(rows, (key, stored) -> isInOrder(key, stored, twins::get));
+    return failing(rows, (key, stored) -> isInOrder(key, stored, isCopying, twins::get));
   }
 
   private List<byte[]> failing(List<KeyValue> rows, BiPredicate<byte[], byte[]> test) {
@@ -225,12 +273,22 @@ public final class TwinRows<A, B> {
     return failed;
   }
 
-  private boolean isInOrder(byte[] key, byte[] stored, Function<byte[], byte @Nullable []> reader) {
+  private boolean isInOrder(
+      byte[] key, byte[] stored, boolean isCopying, Function<byte[], byte @Nullable []> reader) {
+    A row = mapping.isForward() ? whole(key, stored) : from.decode(key, stored);
+    Twin<B> twin = twinOf(key, row, reader);
+    if (twin == null) {
+      return false;
+    }
+    return mapping.isForward()
+        ? mapping.agrees(key, row, twin.row()) && (!isCopying || mapping.mapsTo(key, row, twin.row()))
+        : !isCopying || mapping.reversed().mapsTo(twin.key(), twin.row(), row);
+  }
+
+  /** Decodes an old row, and refuses it if its record would leave a stored value behind. */
+  A whole(byte[] key, byte[] stored) {
     Map<String, Object> tree = from.parse(key, stored);
     A row = from.decode(key, tree);
-    if (!mapping.isForward()) {
-      return twinOf(key, row, reader) != null;
-    }
     Collection<String> unknown =
         Rewrite.unknownFields(from.codec().binding(), from.store().schema.lastSeen().row, tree);
     if (!unknown.isEmpty()) {
@@ -240,8 +298,7 @@ public final class TwinRows<A, B> {
               + String.join(", ", unknown)
               + ", which its record lacks; add that field, or declare it as removed");
     }
-    Twin<B> twin = twinOf(key, row, reader);
-    return twin != null && mapping.agrees(key, row, twin.row());
+    return row;
   }
 
   private @Nullable Twin<B> twinOf(byte[] key, A row, Function<byte[], byte @Nullable []> reader) {

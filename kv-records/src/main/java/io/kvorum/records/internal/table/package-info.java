@@ -13,14 +13,15 @@
  * build/ID           the store key of the next row to index
  * build/rename       a UUID, which expires unless the check of a corrected rename renews it
  * backfill/NAME      {"rows":handled,"rest":[{"from":HEX,"to":HEX},...]}: the ranges of store keys
- *                    that are left, in their order of work; none if the backfill is complete
+ *                    that are left, in their order of work; none if the backfill is complete;
+ *                    perhaps also "marks":[NAME], see BackfillState.Mark
  *   key   := the text of a String or UUID | the bytes of Codec.ofRecord
  *          | 19 digits of a number | "-" and 19 digits of a negative number plus 2^63
  *   entry := value+ key, without key if the index is unique and no value is null
  *   value := 00 for null | 01, the sort key with each 00 as 00 FF, 00 01
  * }</pre>
  *
- * <p>In a table that a migration has replaced, each row is the empty object, and expires.
+ * <p>A table that a migration has replaced has only its schema. Release 0.11 has left the empty object in the place of each row, with an expiry.
  *
  * <p>A row has one entry in each index, with the row's expiry. If a path has "[]", the row has an
  * entry for each different value of its elements, and none if the collection is empty or null.
@@ -86,15 +87,20 @@
  *
  * <ul>
  *   <li><b>No row is ever stale.</b> Each write changes the row's <i>twin</i> in the other table. A
- *       table is emptied in a phase of its own, in which writes discard their twins. So the new
+ *       table is emptied in a phase of its own, in which no write leaves a stale twin. So the new
  *       table can have its unique indexes from the beginning, and a read that finds its row need
  *       not check the phase.
+ *   <li><b>The old table is whole or empty.</b> A full page of a listing reads no schema unless its
+ *       instance knows of a migration. So the old rows stay current until one {@code deletePrefix}
+ *       takes them all.
+ *   <li><b>A copy is exact.</b> Nobody writes the new table before the phase READY. So a repeated
+ *       {@code start} discards each row that its mapping would not give, and begins a new run.
  *   <li><b>One pass verifies, without a snapshot.</b> A new row gets its twin at once, and no row
  *       loses its twin. The copy is a backfill that skips the rows that it cannot copy. The
  *       verification then lists them, so a crash forgets none, and a repeated {@code start} copies
  *       the corrected rows.
  *   <li><b>A late call does no harm.</b> Each {@code start} stores a new run id, and each
- *       transaction of a call checks the state that the call has begun with. For that reason rows
+ *       transaction of a call checks the state that the call has begun with. For that reason the new rows
  *       are removed in transactions, and not with {@code deletePrefix}.
  * </ul>
  */

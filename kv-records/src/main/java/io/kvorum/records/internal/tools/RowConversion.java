@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
+import io.kvorum.records.internal.schema.Binding;
+import io.kvorum.records.internal.schema.Floats;
+import java.util.Set;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -52,12 +55,14 @@ final class RowConversion {
         return null;
       }
       Map<String, Object> old = stored instanceof Map ? Json.object(stored) : Map.of();
-      if (shape.element == null) {
+      if (shape.isSealed()) {
+        return toStoredCase(shape, Json.object(tree), old, path);
+      } else if (shape.element == null) {
         return toStoredRecord(shape, Json.object(tree), old, path.isEmpty() ? "" : path + ".");
       }
       return shape.keyType() == null
           ? toStoredArray(shape, Json.array(tree), path)
-          : toStoredMap(shape, Json.object(tree), old, path);
+          : toStoredMap(shape, Json.object(tree), Json.object(Floats.respelled(shape, old)), path);
     } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
       throw new FieldException(
           path,
@@ -67,6 +72,24 @@ final class RowConversion {
               + shape.javaType()
               + (scalar == null ? " in JSON" : ""));
     }
+  }
+
+  private static Object toStoredCase(
+      Shape shape, Map<String, Object> input, Map<String, Object> old, String path) {
+    String name = input.size() == 1 ? input.keySet().iterator().next() : "";
+    Object value =
+        shape.fields.containsKey(name)
+            ? toStored(shape.field(name), input.get(name), old.get(name), path + "." + name)
+            : null;
+    if (value == null) {
+      throw new FieldException(
+          path,
+          "is "
+              + quoted(input)
+              + "; it must be {\"CASE\": {FIELDS}} with one of the cases "
+              + String.join(", ", shape.constants));
+    }
+    return Map.of(name, value);
   }
 
   private static Object toStoredRecord(
@@ -114,15 +137,8 @@ final class RowConversion {
   private static Object toStoredArray(Shape shape, List<?> input, String path) {
     List<@Nullable Object> elements = new ArrayList<>(input.size());
     input.forEach(each -> elements.add(toStored(requireNonNull(shape.element), each, null, path)));
-    return inOrder(shape, elements);
-  }
-
-  private static Object inOrder(Shape shape, List<@Nullable Object> elements) {
     return Objects.equals(shape.type, "Set")
-        ? elements.stream()
-            .distinct()
-            .sorted(Comparator.nullsFirst(Comparator.comparing(Object::toString)))
-            .toList()
+        ? elements.stream().distinct().sorted(Binding.OfCollection.SET_ORDER).toList()
         : elements;
   }
 
@@ -182,47 +198,41 @@ final class RowConversion {
    * @throws IllegalArgumentException if it does not fit the shape
    */
   static @Nullable Object fromStored(Shape shape, @Nullable Object stored) {
+    return shown(shape, Floats.respelled(shape, stored));
+  }
+
+  private static @Nullable Object shown(Shape shape, @Nullable Object stored) {
     Scalar<?> scalar = Scalar.named(requireNonNull(shape.type));
     if (scalar != null && (stored != null || scalar.isPrimitive())) {
-      Object value = scalar.fromJson(stored);
-      return isFloating(scalar) ? scalar.toJson(value) : stored;
+      var _ = scalar.fromJson(stored);
+      return stored;
     } else if (stored == null) {
       return null;
     }
     Shape element = shape.element;
     if (element != null && shape.keyType() == null) {
       List<@Nullable Object> elements = new ArrayList<>();
-      Json.array(stored).forEach(each -> elements.add(fromStored(element, each)));
-      return isFloating(Scalar.named(requireNonNull(element.type)))
-          ? inOrder(shape, elements)
-          : elements;
+      Json.array(stored).forEach(each -> elements.add(shown(element, each)));
+      return elements;
     }
     Map<String, Object> object = Json.object(stored);
     Map<String, Object> shown = new LinkedHashMap<>();
     if (element != null) {
-      Scalar<?> keys = requireNonNull(Scalar.named(requireNonNull(shape.keyType())));
-      object.forEach((key, value) ->
-          shown.put(
-              isFloating(keys) ? keys.print(keys.parser().apply(key)) : key,
-              fromStored(element, value)));
+      object.forEach((key, value) -> shown.put(key, shown(element, value)));
     }
-    for (Map.Entry<String, Shape> each : shape.fields.entrySet()) {
-      Shape field = each.getValue();
-      String name = field.newestName(each.getKey());
+    for (String each : shape.isSealed() ? Set.of(Shape.caseOf(object)) : shape.fields.keySet()) {
+      Shape field = shape.at(List.of(each));
+      String name = field.newestName(each);
       try {
         if (field.type != null) {
-          shown.put(name, fromStored(field, shape.valueOf(each.getKey(), object)));
+          Object value = shape.valueOf(each, object);
+          shown.put(name, object.containsKey(each) ? shown(field, value) : fromStored(field, value));
         }
       } catch (IllegalArgumentException | DateTimeException e) {
         throw new IllegalArgumentException("field " + name + ": " + e.getMessage(), e);
       }
     }
     return shown;
-  }
-
-  /* Rows from Java 17 have other digits for some of these values, such as 9.9999998E10 for 1e11f. */
-  private static boolean isFloating(@Nullable Scalar<?> scalar) {
-    return scalar != null && (scalar.type() == Float.class || scalar.type() == Double.class);
   }
 
   private static String quoted(Object input) {

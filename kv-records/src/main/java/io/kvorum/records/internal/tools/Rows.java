@@ -249,7 +249,7 @@ public final class Rows {
           value == null
               ? null
               : RowConversion.toStored(
-                  schema.row.at(path), value, null, schema.row.newestName(path)));
+                  schema.row.at(path).indexed(), value, null, schema.row.newestName(path)));
     }
     return key.toByteArray();
   }

@@ -171,16 +171,11 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
         .toList();
   }
 
-  /* An application may have written keys of its own there. */
+  
   private static Optional<Description.Backfill> backfill(Description table, KeyValue entry) {
     int prefix = Description.backfillKey(table.name(), "").length;
     String name = new String(entry.key(), UTF_8).substring(prefix);
-    try {
-      BackfillState state = BackfillState.parse(entry.key(), entry.value());
-      return Optional.of(new Description.Backfill(name, state.rows(), state.isComplete()));
-    } catch (CodecException | LargeValueException otherValue) {
-      return Optional.empty();
-    }
+    return BackfillState.of(entry).map(state -> new Description.Backfill(name, state.rows(), state.isComplete()));
   }
 
   private boolean wasWritten(byte[] key, Instant since) {
@@ -254,6 +249,8 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
       String name, Reversal.History schemas, boolean overwrites, String... command) {
     return new Reversal(kv, name, schemas, overwrites, command);
   }
+
+  
 
   private Schema table(String name) {
     return schema(name, false)

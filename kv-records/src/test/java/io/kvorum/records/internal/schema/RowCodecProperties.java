@@ -29,7 +29,7 @@ class RowCodecProperties {
 
   private final Shape shape = new Shape();
   private final RowCodec<Row> codec =
-      new RowCodec<>("t", Row.class, new Binder("t", Row.class).bind(shape));
+      new RowCodec<>("t", Row.class, new Binder("t", Row.class).bind(shape), shape);
 
   @Provide
   Arbitrary<Row> rows() {
