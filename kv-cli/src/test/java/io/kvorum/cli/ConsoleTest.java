@@ -82,6 +82,18 @@ final class ConsoleTest {
   }
 
   @Test
+  void aSealedFieldIsShownAndSearched() throws IOException {
+    record Sale(String id, SealedFieldsTest.Payment payment) {}
+    Table.builder("sales", Sale.class, "id", String.class)
+        .index("kind", "payment")
+        .index("card", "payment.Card.number")
+        .open(group.kv())
+        .putAll(List.of(new Sale("hit", new SealedFieldsTest.Card("4242", 7)), new Sale("miss", new SealedFieldsTest.Cash())));
+    assertThat(get("/@/api/rows?table=sales&index=kind&v0=Card")).contains("hit", "4242").doesNotContain("miss");
+    assertThat(get("/@/api/rows?table=sales&index=card&v0=4242")).contains("hit").doesNotContain("miss");
+  }
+
+  @Test
   void anIndexOfElementsIsSearchedWithoutLetterCase() throws IOException {
     record Post(String id, List<String> tags) {}
     Table.builder("posts", Post.class, "id", String.class)

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import io.kvorum.api.KeyRange;
+import java.util.List;
+import io.kvorum.records.MigrationException;
 import static io.kvorum.cli.TableService.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,6 +25,7 @@ final class MigrationCommandsTest extends OneNodeFixture {
   private record Tables(Table<Long, Member> old, Table<String, Member> next, Migration migration) {}
 
   private Tables open(String prefix) {
+ Table.builder(prefix + "-old", Member.class, "id", Long.class).open(kv); // an earlier release
     Table<Long, Member> old =
         Table.builder(prefix + "-old", Member.class, "id", Long.class).index("i", "email").open(kv);
     Table<String, Member> next =
@@ -68,6 +72,52 @@ final class MigrationCommandsTest extends OneNodeFixture {
     Tables imported = open("b");
     assertThat(imported.next.get("1@")).isEqualTo(new Member(1, "1@"));
     assertThatThrownBy(() -> imported.old.get(1L)).isInstanceOf(SchemaException.class);
+  }
+
+  private Run answering(String answer, String line) {
+    return Run.answering(answer, () -> {}, (line + " --at=" + address).split(" ", -1));
+  }
+
+  @Test
+  void anOperatorRollsAFailedStartBack() {
+    Tables tables = open("d");
+    tables.old.putAll(List.of(new Member(1, "1@"), new Member(2, "1@")));
+    assertThat(output(0, "tables rollback d-old")).contains("no running migration");
+    assertThatThrownBy(tables.migration::start).isInstanceOf(MigrationException.class);
+    assertThat(output(1, "tables drop --yes d-new")).contains("tables rollback");
+    assertThat(output(1, "tables drop --yes d-old")).contains("tables rollback");
+    assertThat(output(2, "tables rollback --json d-old")).contains("--yes");
+    assertThat(answering("no\n", "tables rollback d-old").code()).isOne();
+    assertThat(tables.migration.phase()).isEqualTo(Migration.Phase.COPYING);
+
+    assertThat(answering("yes\n", "tables rollback d-old").out()).contains("rows of table d-new", "rolled back");
+
+    run(0, "tables delete d-old 2");
+    tables.migration.start();
+    assertThat(output(0, "tables rollback --yes --json d-new")).contains("\"rolled_back\":true");
+    assertThat(run(0, "tables list").out()).contains("d-new: 0 rows", "d-old: 1 row");
+
+    tables.migration.start();
+    kv.deletePrefix(bytes("d-new/"));
+    run(0, "tables rollback --yes d-old");
+    run(0, "tables delete d-old 1");
+  }
+
+  @Test
+  void anOperatorDropsATable() {
+    Tables tables = open("e");
+    tables.old.put(new Member(1, "1@"));
+    tables.migration.start();
+    tables.migration.complete();
+    assertThat(output(1, "tables rollback --yes e-new")).contains("cannot be rolled back");
+    assertThat(answering("no\n", "tables drop e-new").out()).contains("with 1 row", "Nothing was changed");
+
+    assertThat(answering("yes\n", "tables drop e-old").out()).contains("dropped table e-old");
+    assertThat(tables.next.get("1@")).isNotNull();
+    assertThat(output(0, "tables drop --yes --json e-new")).contains("\"dropped\":true");
+
+    assertThat(kv.scan(KeyRange.prefix(bytes("e-")), 1)).isEmpty();
+    assertThat(output(2, "tables drop --yes e-new")).contains("there is no table");
   }
 
   @Test

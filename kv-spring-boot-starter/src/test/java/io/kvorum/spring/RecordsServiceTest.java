@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.records.Migration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -236,6 +237,34 @@ class RecordsServiceTest {
 
       assertThat(CompletableFuture.runAsync(service::close)).succeedsWithin(Duration.ofSeconds(50));
       await().atMost(PATIENCE).until(() -> !handler.join().isAlive());
+    }
+  }
+
+  private static Migration migration(ReplicatedKv kv) {
+    Table<String, User> users = Table.builder("users", User.class, "id", String.class).open(kv);
+    return Table.builder("people", User.class, "id", String.class)
+        .migratedFrom(users, same -> same, same -> same)
+        .open(kv)
+        .migration();
+  }
+
+  @Test
+  void aWrongPhaseIsAProblemOfARunningServiceAndKeepsAStartingOneUnready() throws Exception {
+    try (var running = start()) {
+      assertRecovers(running);
+      assertThat(get(running, "/actuator/kvorum")).doesNotContain("cannot use table");
+
+      migration(running.getBean(ReplicatedKv.class)).start();
+
+      assertThat(get(running, "/actuator/health/readiness")).startsWith("200");
+      assertThat(get(running, "/actuator/kvorum")).contains("cannot use table", "migratedFrom");
+    }
+    try (var starting = start()) {
+      eventually(() -> assertThat(get(starting, "/actuator/health")).contains("migratedFrom"));
+      assertThat(get(starting, "/actuator/health/readiness")).startsWith("503");
+
+      migration(starting.getBean(ReplicatedKv.class)).rollBack();
+      assertRecovers(starting);
     }
   }
 

@@ -65,6 +65,7 @@ class MigrationsGuideTest {
         Table.builder("accounts", Account.class, "email", String.class)
             .uniqueIndex("by-id", "id")
             .migratedFrom(members, Account::of, Account::toMember)
+ .usesOldTable() // a later release: usesNewTable()
             .open(kv);
     Migration migration = accounts.migration(); // start(), then complete() or rollBack()
     // javadoc ends
@@ -92,7 +93,8 @@ class MigrationsGuideTest {
       Tables first = declare(kv);
       IntConsumer withOldTable = writer.apply(first.members()::put);
       deploy(original, withOldTable);
-      during(withOldTable, first.accounts().migration()::start);
+      assertThat(first.accounts().migration().dryRun()).isEmpty();
+ during(withOldTable, first.accounts().migration()::start);
 
       Tables second = declare(kv);
       IntConsumer withNewTable = writer.apply(member -> second.accounts().put(Account.of(member)));
@@ -100,12 +102,45 @@ class MigrationsGuideTest {
       assertThat(rows(first.members())).containsExactlyElementsOf(saved.values());
       during(withNewTable, second.accounts().migration()::complete);
 
+      // guide: replaces
       Table<String, Account> last =
-          Table.builder("accounts", Account.class, "email", String.class).open(kv);
+          Table.builder("accounts", Account.class, "email", String.class)
+              .uniqueIndex("by-id", "id")
+              .replaces("members")
+              .open(kv);
+      // guide ends
       deploy(withNewTable, writer.apply(member -> last.put(Account.of(member))));
       assertThat(rows(last))
           .map(Account::toMember)
           .containsExactlyInAnyOrderElementsOf(saved.values());
+    }
+  }
+
+  // guide: sealed
+  sealed interface Payment {}
+
+  record Card(String number) implements Payment {}
+
+  record Debit(String iban) implements Payment {}
+
+  record Sale(long id, Payment payment) {}
+
+  static Table<Long, Sale> openSales(ReplicatedKv kv) {
+    return Table.builder("sales", Sale.class, "id", Long.class)
+        .index("by-kind", "payment") // select with under(Card.class)
+        .index("by-card", "payment.Card.number") // null for a Debit
+        .open(kv);
+  }
+
+  // guide ends
+
+  @Test
+  void aSealedFieldIsIndexed() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> {})) {
+      Table<Long, Sale> sales = openSales(group.kv());
+      sales.insertAll(List.of(new Sale(1, new Card("42")), new Sale(2, new Debit("NO93"))));
+      assertThat(sales.entriesBy("by-kind").under(Card.class).count()).isOne();
+      assertThat(sales.entriesBy("by-card").under("42").count()).isOne();
     }
   }
 

@@ -324,6 +324,7 @@ class MigrationTest {
     app.members.put(member(1));
     Table<String, Account> next =
         Table.builder("next", Account.class, "email", String.class)
+.uniqueIndex("by-phone", "phone")
             .migratedFrom(app.accounts, same -> same, same -> same)
             .open(kv);
     assertRefused(next.migration()::start);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
+import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.tools.Schemas;
 import static io.kvorum.testkit.records.Instances.atomically;
 import static io.kvorum.testkit.records.Instances.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -129,11 +131,100 @@ class SchemaTest {
     record OtherType(String id, Optional<Integer> age) {}
     table(Guest.class).open(kv).insert(new Guest("a", Optional.of("nuts")));
     table(Both.class).open(kv);
-    table(OtherType.class).open(kv);
-    table(RenamedGuest.class).removed("allergy", null).removed("seat", null).open(kv);
+    refused(table(OtherType.class), "declare allergy as removed");
+    table(OtherType.class).removed("allergy", null).removed("seat", null).open(kv);
+    table(RenamedGuest.class).removed("age", null).open(kv);
 
     assertThat(table(RenamedGuest.class).open(kv).get("a").allergies()).isEmpty();
     assertThat(table(Guest.class).open(kv).get("a").allergy()).contains("nuts");
+  }
+
+  @Test
+  void aRemovalIsStoredUntilAVersionWritesTheFieldAgain() {
+    record Bare(String id) {}
+    record Seated(String id, Optional<String> seat) {}
+    Table<String, Guest> running = table(Guest.class).open(kv);
+    table(Bare.class).removed("allergy", null).open(kv);
+    running.insert(new Guest("a", Optional.of("nuts")));
+    table(Bare.class).open(kv);
+    String schema = stored("t/schema");
+    Table<String, Guest> rolledBack = table(Guest.class).open(kv);
+    assertThat(stored("t/schema")).as("a reader needs no right to write").isEqualTo(schema);
+    assertThat(table(Seated.class).open(kv).get("a")).isEqualTo(new Seated("a", Optional.empty()));
+
+    rolledBack.insert(new Guest("b", Optional.of("milk")));
+
+    refused(table(RenamedGuest.class).removed("seat", null), "renamed(\"allergy\", \"allergies\")");
+  }
+
+  @Test
+  void aFloatOfJava17IsComparedByItsValue() {
+    record Tier(String name) {}
+    record NotedTier(String name, String note, float limit) {}
+    record Plan(String id, Map<Float, Tier> tiers, List<Tier> more) {}
+    record Noted(String id, Map<Float, NotedTier> tiers, List<NotedTier> more) {}
+    Table<String, Plan> first = table(Plan.class).open(kv);
+    Table<String, Noted> second =
+        table(Noted.class).added("tiers.note", "").added("tiers.limit", 1e11f).added("more.note", "").added("more.limit", 1e11f).open(kv);
+    Noted row = new Noted("a", Map.of(1e11f, new NotedTier("gold", "by phone", 1e11f)), List.of(new NotedTier("x", "", 1e11f)));
+    Runnable store =
+        () -> {
+          second.put(row);
+          kv.put(bytes("t/row/a"), bytes(stored("t/row/a").replace("1.0E11", "9.9999998E10")));
+        };
+    Map<Float, NotedTier> renamed = Map.of(1e11f, new NotedTier("new", "by phone", 1e11f));
+
+    store.run();
+    first.put(new Plan("a", Map.of(1e11f, new Tier("new")), List.of(new Tier("edited"))));
+    assertThat(second.get("a").tiers()).isEqualTo(renamed);
+
+    store.run();
+    Map<String, ?> input = Map.of("id", "a", "tiers", "{\"1.0E11\":{\"name\":\"new\"}}");
+    kv.transact(tx -> Schemas.of(kv).rows("t").putAll(tx, List.of(input)));
+    assertThat(second.get("a").tiers()).isEqualTo(renamed);
+  }
+
+  @Test
+  void aDefaultInTheSpellingOfJava17IsTheDefault() {
+    record Old(String id, float weight) {}
+    record Mistaken(String id, float weight, float mass) {}
+    record Corrected(String id, float mass) {}
+    record Filled(String id, float weight, float mass) {
+      Filled {
+        mass = mass == 1e11f ? weight : mass;
+      }
+    }
+    Runnable store =
+        () -> {
+          kv.deletePrefix(new byte[0]);
+          table(Old.class).open(kv);
+          table(Mistaken.class).added("mass", 1e11f).open(kv);
+          kv.put(bytes("t/row/a"), bytes("{\"id\":\"a\",\"weight\":2.0,\"mass\":9.9999998E10}"));
+        };
+
+    store.run();
+    assertThat(table(Corrected.class).renamed("weight", "mass").open(kv).get("a").mass()).isEqualTo(2f);
+
+    store.run();
+    byte[] ofJava17 = bytes(stored("t/schema").replace("1.0E11", "9.9999998E10"));
+    assertThat(Schema.parse("t", ofJava17).mismatchWith(Schema.parse("t", kv.get(bytes("t/schema"))))).isEmpty();
+    assertThat(table(Filled.class).index("i", "mass").open(kv).entriesBy("i").under(2f).count()).isOne();
+  }
+
+  @Test
+  void theRefusalOfAnIndexOnAFilledGapNamesItsCause() {
+    record Bare(String id) {}
+    record Shared(String id, String slug, UUID code) {
+      Shared {
+        slug = slug == null ? id : slug;
+        code = code == null ? UUID.randomUUID() : code;
+      }
+    }
+    table(Bare.class).open(kv).insert(new Bare("a"));
+
+    assertThatThrownBy(() -> table(Shared.class).added("slug", null).added("code", null).index("i", "slug").open(kv))
+        .hasMessageContaining("gives code another value");
+    assertThat(stored("t/row/a")).isEqualTo("{\"id\":\"a\"}");
   }
 
   @Test
