@@ -88,9 +88,16 @@ final class ConsoleTest {
         .index("kind", "payment")
         .index("card", "payment.Card.number")
         .open(group.kv())
-        .putAll(List.of(new Sale("hit", new SealedFieldsTest.Card("4242", 7)), new Sale("miss", new SealedFieldsTest.Cash())));
-    assertThat(get("/@/api/rows?table=sales&index=kind&v0=Card")).contains("hit", "4242").doesNotContain("miss");
-    assertThat(get("/@/api/rows?table=sales&index=card&v0=4242")).contains("hit").doesNotContain("miss");
+        .putAll(
+            List.of(
+                new Sale("hit", new SealedFieldsTest.Card("4242", 7)),
+                new Sale("miss", new SealedFieldsTest.Cash())));
+    assertThat(get("/@/api/rows?table=sales&index=kind&v0=Card"))
+        .contains("hit", "4242")
+        .doesNotContain("miss");
+    assertThat(get("/@/api/rows?table=sales&index=card&v0=4242"))
+        .contains("hit")
+        .doesNotContain("miss");
   }
 
   @Test

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
-import io.kvorum.api.KeyRange;
-import java.util.List;
-import io.kvorum.records.MigrationException;
 import static io.kvorum.cli.TableService.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.records.Migration;
+import io.kvorum.records.MigrationException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +25,7 @@ final class MigrationCommandsTest extends OneNodeFixture {
   private record Tables(Table<Long, Member> old, Table<String, Member> next, Migration migration) {}
 
   private Tables open(String prefix) {
- Table.builder(prefix + "-old", Member.class, "id", Long.class).open(kv); // an earlier release
+    Table.builder(prefix + "-old", Member.class, "id", Long.class).open(kv); // an earlier release
     Table<Long, Member> old =
         Table.builder(prefix + "-old", Member.class, "id", Long.class).index("i", "email").open(kv);
     Table<String, Member> next =
@@ -90,7 +90,8 @@ final class MigrationCommandsTest extends OneNodeFixture {
     assertThat(answering("no\n", "tables rollback d-old").code()).isOne();
     assertThat(tables.migration.phase()).isEqualTo(Migration.Phase.COPYING);
 
-    assertThat(answering("yes\n", "tables rollback d-old").out()).contains("rows of table d-new", "rolled back");
+    assertThat(answering("yes\n", "tables rollback d-old").out())
+        .contains("rows of table d-new", "rolled back");
 
     run(0, "tables delete d-old 2");
     tables.migration.start();
@@ -110,7 +111,8 @@ final class MigrationCommandsTest extends OneNodeFixture {
     tables.migration.start();
     tables.migration.complete();
     assertThat(output(1, "tables rollback --yes e-new")).contains("cannot be rolled back");
-    assertThat(answering("no\n", "tables drop e-new").out()).contains("with 1 row", "Nothing was changed");
+    assertThat(answering("no\n", "tables drop e-new").out())
+        .contains("with 1 row", "Nothing was changed");
 
     assertThat(answering("yes\n", "tables drop e-old").out()).contains("dropped table e-old");
     assertThat(tables.next.get("1@")).isNotNull();

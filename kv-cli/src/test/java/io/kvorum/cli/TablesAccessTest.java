@@ -108,7 +108,8 @@ final class TablesAccessTest {
         assertThat(run.code()).as(run.err()).isZero();
       }
       assertSound(kv, "t", table);
-      assertThat(as.apply("reader", "tables drop --yes t").err()).contains("the access rule does not allow");
+      assertThat(as.apply("reader", "tables drop --yes t").err())
+          .contains("the access rule does not allow");
       assertThat(as.apply("writer", "tables drop --yes t").code()).isZero();
     }
   }

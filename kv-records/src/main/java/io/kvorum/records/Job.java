@@ -125,7 +125,8 @@ public final class Job<J> {
    * WorkQueue.Builder#maxAttempts}, so a handler can recognize its last attempt; until then, the
    * number below that limit repeats. A {@linkplain #postpone postponement}, and the end of the
    * grace period of {@link Workers#close}, leave the number as it is. So does a worker that lacks a
-   * field, enum constant or case of the job, or that does not fit the phase of a migration. The number begins at 1 again when a dead letter is retried.
+   * field, enum constant or case of the job, or that does not fit the phase of a migration. The
+   * number begins at 1 again when a dead letter is retried.
    *
    * <p>The number counts a lost run even if its handler had not started. It also counts a run that
    * an undo, an import or a restore has ended, which is no failure. With a limit of 3, a job whose

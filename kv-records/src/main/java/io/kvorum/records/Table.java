@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
-import io.kvorum.records.internal.table.MigrationLinks;
-import io.kvorum.records.internal.table.Succession;
-import io.kvorum.records.internal.table.PhaseCheck;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -38,14 +33,16 @@ import io.kvorum.records.internal.table.Backfill;
 import io.kvorum.records.internal.table.IndexBuilder;
 import io.kvorum.records.internal.table.IndexLookup;
 import io.kvorum.records.internal.table.KeptRows;
+import io.kvorum.records.internal.table.MigrationLinks;
+import io.kvorum.records.internal.table.PhaseCheck;
 import io.kvorum.records.internal.table.PrimaryKey;
 import io.kvorum.records.internal.table.ReadCheck;
 import io.kvorum.records.internal.table.RenameCorrection;
 import io.kvorum.records.internal.table.RowMapping;
 import io.kvorum.records.internal.table.RowStore;
 import io.kvorum.records.internal.table.RowWrite;
+import io.kvorum.records.internal.table.Succession;
 import io.kvorum.records.internal.table.TableMigration;
-import io.kvorum.records.internal.table.TwinRows;
 import io.kvorum.records.internal.table.TypedRows;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,11 +51,12 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -77,13 +75,14 @@ import org.jspecify.annotations.Nullable;
  * several calls atomic.
  *
  * <p><b>Fields</b> may be strings, booleans, primitive and boxed numbers, {@code BigDecimal},
- * {@code BigInteger}, {@code UUID}, {@code URI}, {@code Currency}, {@code byte[]}, enums and the value types of {@code java.time};
- * nested records and sealed interfaces of records; and {@code Optional}, {@code List}, {@code Set} and {@code Map} of these. Set
- * elements and map keys must be scalar. A type cannot be generic or recursive. The cases of a sealed interface are stored by their simple names, which must differ. Any
- * field but the key may be null; a null {@code Optional} is read as empty. Collections are read as
- * unmodifiable. Text must be valid Unicode. {@code substring} can cut an emoji in half, and such a
- * row is refused with an {@link InvalidArgumentException} that names the field. Cut text at {@link
- * String#offsetByCodePoints}.
+ * {@code BigInteger}, {@code UUID}, {@code URI}, {@code Currency}, {@code byte[]}, enums and the
+ * value types of {@code java.time}; nested records and sealed interfaces of records; and {@code
+ * Optional}, {@code List}, {@code Set} and {@code Map} of these. Set elements and map keys must be
+ * scalar. A type cannot be generic or recursive. The cases of a sealed interface are stored by
+ * their simple names, which must differ. Any field but the key may be null; a null {@code Optional}
+ * is read as empty. Collections are read as unmodifiable. Text must be valid Unicode. {@code
+ * substring} can cut an emoji in half, and such a row is refused with an {@link
+ * InvalidArgumentException} that names the field. Cut text at {@link String#offsetByCodePoints}.
  *
  * <p><b>Versions of the record</b> can use the table at the same time, see {@link Builder#added}. A
  * write keeps the stored fields that its version does not know, as an SQL {@code UPDATE} keeps the
@@ -105,8 +104,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>If it moves the line to another field or map key, the write is refused.
  * </ul>
  *
- * <p>A row that this version cannot read, such as one with an unknown enum constant or case, causes a
- * {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws. The same
+ * <p>A row that this version cannot read, such as one with an unknown enum constant or case, causes
+ * a {@link CodecException}. In a listing, only that row's {@link KvEntry#getValue} throws. The same
  * holds for a row that a write from outside the table has damaged. {@link #remove} deletes such a
  * row; run {@code kv tables repair} afterwards.
  *
@@ -148,7 +147,7 @@ public final class Table<K, R extends Record> {
       KvMap<K, R> rows,
       Map<String, DeclaredIndex> indexes,
       @Nullable Migration migration,
- PhaseCheck phase) {
+      PhaseCheck phase) {
 
     TypedRows<R> typed() {
       return new TypedRows<>(store, keys, codec);
@@ -553,9 +552,9 @@ public final class Table<K, R extends Record> {
    * a readiness check. Once the call has returned, it always returns at once.
    *
    * <p>For any table, the call also fails while the phase of a {@link Migration} does not fit this
-   * instance: if the table that it {@linkplain Builder#usesNewTable uses} lacks rows, or if it cannot
-   * write because it does not declare a running migration. The phase is read again at least every ten
-   * seconds. {@link #migration} works meanwhile.
+   * instance: if the table that it {@linkplain Builder#usesNewTable uses} lacks rows, or if it
+   * cannot write because it does not declare a running migration. The phase is read again at least
+   * every ten seconds. {@link #migration} works meanwhile.
    *
    * @param wait from zero to a day
    * @throws UnavailableException with the reason: after the wait, or at once if the store has
@@ -567,10 +566,10 @@ public final class Table<K, R extends Record> {
   }
 
   /**
-   * Reads the store, and returns why this instance cannot use the table now; empty if it can. Unlike
-   * {@link #awaitOpen}, this also shows a phase of a {@link Migration} that has begun since the
-   * instance started. Report it, but do not let it end readiness: it would end that of all instances
-   * at once.
+   * Reads the store, and returns why this instance cannot use the table now; empty if it can.
+   * Unlike {@link #awaitOpen}, this also shows a phase of a {@link Migration} that has begun since
+   * the instance started. Report it, but do not let it end readiness: it would end that of all
+   * instances at once.
    *
    * @since 0.12
    */
@@ -686,7 +685,8 @@ public final class Table<K, R extends Record> {
    * The definition of a table. Not thread-safe.
    *
    * <p>A field of a nested record is named by its path, such as {@code "address.city"}. For records
-   * in a list or map, the path is that of the collection: {@code "lines.price"}. A path leads through a sealed interface by the name of a case: {@code "payment.Card.number"}.
+   * in a list or map, the path is that of the collection: {@code "lines.price"}. A path leads
+   * through a sealed interface by the name of a case: {@code "payment.Card.number"}.
    */
   public static final class Builder<K, R extends Record> {
 
@@ -701,7 +701,9 @@ public final class Table<K, R extends Record> {
     private @Nullable Source<?, R> source;
     private Use use = Use.UNDECLARED;
 
-    /** The table of a migration that a release uses, with the phase that it needs in a new store. */
+    /**
+     * The table of a migration that a release uses, with the phase that it needs in a new store.
+     */
     private enum Use {
       OLD_TABLE(Migration.Phase.DECLARED),
       NEW_TABLE(Migration.Phase.COMPLETE),
@@ -732,8 +734,8 @@ public final class Table<K, R extends Record> {
       binder = other.binder.copy();
       indexes.putAll(other.indexes);
       source = other.source;
- use = other.use;
- replaced.addAll(other.replaced);
+      use = other.use;
+      replaced.addAll(other.replaced);
     }
 
     /**
@@ -762,7 +764,10 @@ public final class Table<K, R extends Record> {
      *       of the row.
      * </ul>
      *
-     * <p><b>Sealed interfaces.</b> The field {@code "payment"} indexes the case, by its name. Select a case by its class: {@code under(Card.class)}. The field {@code "payment.Card.number"} is null in the rows of other cases. A {@code URI} is indexed by its exact text, and a {@code Currency} by its code.
+     * <p><b>Sealed interfaces.</b> The field {@code "payment"} indexes the case, by its name.
+     * Select a case by its class: {@code under(Card.class)}. The field {@code
+     * "payment.Card.number"} is null in the rows of other cases. A {@code URI} is indexed by its
+     * exact text, and a {@code Currency} by its code.
      *
      * <p><b>Letter case.</b> {@code "lower(email)"} and {@code "lower(tags[])"} ignore the letter
      * case of a string, also in the values for {@link Table#getBy} and in the bounds of a listing.
@@ -814,8 +819,8 @@ public final class Table<K, R extends Record> {
      * Declares that a field had another name in earlier versions. Stored rows keep the first name,
      * and neither name can be given to another field.
      *
-     * <p>If a record gains a field and lacks a stored field of any type, {@code open} throws
-     * {@link SchemaException} until the stored field is declared as renamed or {@linkplain #removed
+     * <p>If a record gains a field and lacks a stored field of any type, {@code open} throws {@link
+     * SchemaException} until the stored field is declared as renamed or {@linkplain #removed
      * removed}. This holds for {@code Optional} fields, and for queues, too.
      *
      * <p>This declaration also corrects a version that has added {@code to} by mistake, if no index
@@ -832,7 +837,8 @@ public final class Table<K, R extends Record> {
     /**
      * Declares that earlier versions have a field that this version lacks. Stored values stay, for
      * a rollback; only a list element that this version edits, or a record that it moves, gets the
-     * default. The values return if the name is used again. The schema stores the removal, so later versions may add fields without this declaration.
+     * default. The values return if the name is used again. The schema stores the removal, so later
+     * versions may add fields without this declaration.
      *
      * @param defaultValue the field's value in the rows that this version creates: a scalar, null
      *     or an empty collection. A field that has a default keeps it
@@ -847,7 +853,9 @@ public final class Table<K, R extends Record> {
      * Migration}. The first such {@code open} must create this table. Both mappings must be pure
      * functions, and the same in all instances. The keys of the two rows must map to each other.
      *
-     * <p>If the {@code open} of {@code old} has created the old table, and nobody has written it, the migration needs no call. It begins in the phase {@code READY}, unless {@link #usesOldTable} or {@link #usesNewTable} says which table the release needs.
+     * <p>If the {@code open} of {@code old} has created the old table, and nobody has written it,
+     * the migration needs no call. It begins in the phase {@code READY}, unless {@link
+     * #usesOldTable} or {@link #usesNewTable} says which table the release needs.
      *
      * <p>The two mappings together must not change an old row. To drop a field, declare it as
      * {@linkplain #removed removed} in the old record. To ignore a difference, such as the scale of
@@ -955,7 +963,8 @@ public final class Table<K, R extends Record> {
      *
      * @param wait how long to wait for the store's first answer, as when the other nodes are still
      *     starting; from 1 ms to 1 hour. All later calls have the timeout of {@code kv}
-     * @throws SchemaException if the record, the key or an index does not fit the stored schema; or as {@link #replaces} and {@link #usesOldTable} say
+     * @throws SchemaException if the record, the key or an index does not fit the stored schema; or
+     *     as {@link #replaces} and {@link #usesOldTable} say
      * @throws DuplicateKeyException if the rows violate a new unique index, which is then dropped
      * @throws InvalidArgumentException if a field has an unsupported type, or does not exist; or if
      *     the constructor changes a stored value that a new index covers, which is then dropped
@@ -988,7 +997,8 @@ public final class Table<K, R extends Record> {
       if (old != null) {
         phase.afterDeclaration(old);
       }
-      return new Opened<>(store, table.keys, table.codec, table.rows, table.indexes, migration, phase);
+      return new Opened<>(
+          store, table.keys, table.codec, table.rows, table.indexes, migration, phase);
     }
 
     private void checkUse() {
@@ -1012,7 +1022,7 @@ public final class Table<K, R extends Record> {
       Preconditions.notNull(kv, "kv");
       // The checks that need no stored schema.
       checkUse();
- Binding.OfRecord row = (Binding.OfRecord) binder.bind(new Shape());
+      Binding.OfRecord row = (Binding.OfRecord) binder.bind(new Shape());
       PrimaryKey.of(row.field(keyField), keyType);
       declareIndexes(row);
       Builder<K, R> copy = new Builder<>(this);

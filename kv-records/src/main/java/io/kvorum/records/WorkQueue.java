@@ -91,7 +91,10 @@ public final class WorkQueue<J> {
   @FunctionalInterface
   public interface Handler<J> {
 
-    /** Runs a job. Returning normally completes it, and any throwable fails this attempt. But if the phase of a {@link Migration} has refused a call, the job waits without a failure. */
+    /**
+     * Runs a job. Returning normally completes it, and any throwable fails this attempt. But if the
+     * phase of a {@link Migration} has refused a call, the job waits without a failure.
+     */
     void handle(Job<J> job) throws Exception;
   }
 
@@ -808,7 +811,8 @@ public final class WorkQueue<J> {
           "call orderedBy in all definitions of a queue or in none");
       Opened<J> opened =
           new Opened<>(
-              new RowCodec<>(name, type, binding, schema.row), schema.reread(schema.writeIfChanged(tx)));
+              new RowCodec<>(name, type, binding, schema.row),
+              schema.reread(schema.writeIfChanged(tx)));
       WorkQueue<J> queue = new WorkQueue<>(store, type, Opening.done(opened), orderingKey);
       recurring.forEach(
           (job, each) -> queue.in(tx).putRecurring(job, each.schedule(), each.payload()));

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
-import java.util.concurrent.ConcurrentHashMap;
-import io.kvorum.records.internal.WrongPhase;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.StoreInternals;
@@ -10,6 +8,7 @@ import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.time.HostTime;
+import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.records.internal.queue.Attempt;
 import io.kvorum.records.internal.queue.Backlog;
 import io.kvorum.records.internal.queue.ErrorText;
@@ -31,8 +30,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;

@@ -68,7 +68,7 @@ final class KvorumRecordsAutoConfiguration {
           Schemas.Search search = findings.search();
           findings.find(search.found(), Instant.now()).forEach(each -> problems.add(each.text()));
           problems.addAll(beans.problems());
- return search.isComplete()
+          return search.isComplete()
               ? Optional.empty()
               : Optional.of("some tables and queues were examined; " + Findings.UNSEARCHED);
         });

@@ -34,7 +34,9 @@ record QueueBeans(Map<String, WorkQueue<?>> matches, boolean isMocked, List<Stri
     Predicate<String> mayFit =
         bean -> {
           Class<?> declared = declaredType(beans, bean).as(WorkQueue.class).resolveGeneric(0);
-          return declared == null || !(declared.isRecord() || declared.isSealed()) || payload.isAssignableFrom(declared);
+          return declared == null
+              || !(declared.isRecord() || declared.isSealed())
+              || payload.isAssignableFrom(declared);
         };
     List<String> likeliestFirst =
         Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, WorkQueue.class))

@@ -65,7 +65,7 @@ class MigrationsGuideTest {
         Table.builder("accounts", Account.class, "email", String.class)
             .uniqueIndex("by-id", "id")
             .migratedFrom(members, Account::of, Account::toMember)
- .usesOldTable() // a later release: usesNewTable()
+            .usesOldTable() // a later release: usesNewTable()
             .open(kv);
     Migration migration = accounts.migration(); // start(), then complete() or rollBack()
     // javadoc ends
@@ -94,7 +94,7 @@ class MigrationsGuideTest {
       IntConsumer withOldTable = writer.apply(first.members()::put);
       deploy(original, withOldTable);
       assertThat(first.accounts().migration().dryRun()).isEmpty();
- during(withOldTable, first.accounts().migration()::start);
+      during(withOldTable, first.accounts().migration()::start);
 
       Tables second = declare(kv);
       IntConsumer withNewTable = writer.apply(member -> second.accounts().put(Account.of(member)));

@@ -143,7 +143,8 @@ public final class TableOptions {
   /** Prints the consequence of a command, and asks whether to go on. */
   public boolean isConfirmed(String consequence) {
     if (json) {
-      throw new InvalidInputException("cannot ask for confirmation in JSON mode: --json needs --yes");
+      throw new InvalidInputException(
+          "cannot ask for confirmation in JSON mode: --json needs --yes");
     }
     terminal().print(Shown.sentence(consequence));
     boolean isConfirmed = terminal().isConfirmed();

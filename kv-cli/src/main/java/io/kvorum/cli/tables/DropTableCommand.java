@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.tables;
 
-import io.kvorum.records.internal.tools.TableRemoval;
-import io.kvorum.raft.internal.tools.Wording;
-import picocli.CommandLine.Command;
-import io.kvorum.records.internal.Description;
-import java.util.concurrent.Callable;
-import picocli.CommandLine.Mixin;
+import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TableOptions;
 import io.kvorum.cli.text.JsonObject;
+import io.kvorum.raft.internal.tools.Wording;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.tools.TableRemoval;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import io.kvorum.cli.data.RunningMember;
+
 /** {@code kv tables drop}. */
 @Command(
     name = "drop",

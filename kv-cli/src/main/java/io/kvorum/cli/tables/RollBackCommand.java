@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.tables;
 
-import io.kvorum.records.internal.Description;
-import java.util.concurrent.Callable;
-import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.data.AuditedRun;
-import io.kvorum.records.internal.tools.TableRemoval;
-import picocli.CommandLine.Command;
-import io.kvorum.raft.internal.tools.CommandEvent;
-import io.kvorum.records.internal.MigrationState;
-import picocli.CommandLine.Mixin;
-import io.kvorum.cli.data.TableOptions;
-import picocli.CommandLine.Option;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TableOptions;
+import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.raft.internal.tools.CommandEvent;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.tools.TableRemoval;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
 /** {@code kv tables rollback}. */
 @Command(
     name = "rollback",
@@ -47,10 +48,12 @@ final class RollBackCommand implements Callable<Integer> {
     try (AuditedRun audit =
         new AuditedRun(
             cluster,
-            CommandEvent.of("roll-back-migration").with("from", state.from()).with("to", state.to()),
+            CommandEvent.of("roll-back-migration")
+                .with("from", state.from())
+                .with("to", state.to()),
             cluster.timestamp(table.keys()))) {
       long deleted = removal.rollBack(state);
- audit.done(deleted, cluster.timestamp(table.keys()));
+      audit.done(deleted, cluster.timestamp(table.keys()));
     }
     return report(true, "rolled back the migration from " + state.from() + " to " + state.to());
   }
@@ -66,7 +69,8 @@ final class RollBackCommand implements Callable<Integer> {
   }
 
   private int report(boolean isRolledBack, String text) {
-    JsonObject json = new JsonObject().with("table", options.name).with("rolled_back", isRolledBack);
+    JsonObject json =
+        new JsonObject().with("table", options.name).with("rolled_back", isRolledBack);
     options.terminal().print(options.json ? json.toString() : Shown.sentence(text));
     return 0;
   }

@@ -33,8 +33,8 @@ import picocli.CommandLine.Command;
       ImportRowsCommand.class,
       CheckTableCommand.class,
       RepairTableCommand.class,
- RollBackCommand.class,
- DropTableCommand.class
+      RollBackCommand.class,
+      DropTableCommand.class
     },
     footer = {"", "A size includes the indexes. A ~ marks an estimate from samples."})
 public final class TablesCommand extends ListingCommand {

@@ -53,7 +53,8 @@ public record Description(
    * @param formerNames are accepted in input, too
    * @param type as in Java, such as {@code long}, {@code BigDecimal} or {@code List<String>}; or
    *     {@code enum}, {@code record} or {@code sealed}
-   * @param fields those of a nested record, or of the records in a collection; or the cases of a sealed type
+   * @param fields those of a nested record, or of the records in a collection; or the cases of a
+   *     sealed type
    * @param constants those of an enum, or the names of the cases
    * @param elementConstants those of the enum in a collection
    * @param defaultJson the value in rows that lack the field; null if there is no default

@@ -6,6 +6,7 @@ import io.kvorum.records.SchemaException;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+
 /**
  * The cause of a refusal that says that this instance does not fit the phase of a migration. So a
  * worker can tell it from a failure of its job, even if the handler has wrapped it.
@@ -29,11 +30,12 @@ public final class WrongPhase extends Exception {
   /** Whether this is among the causes. Their methods are the application's code, and may throw. */
   public static boolean isBehind(Throwable failure) {
     AtomicBoolean isFound = new AtomicBoolean();
-    var _ = ApplicationCode.failureOf(() ->
-        isFound.set(
-            Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
-                .anyMatch(WrongPhase.class::isInstance)));
+    var _ =
+        ApplicationCode.failureOf(() ->
+            isFound.set(
+                Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                    .limit(MAX_CAUSES)
+                    .anyMatch(WrongPhase.class::isInstance)));
     return isFound.get();
   }
 }

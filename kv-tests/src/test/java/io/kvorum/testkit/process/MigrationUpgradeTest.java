@@ -39,7 +39,7 @@ class MigrationUpgradeTest {
       Migration migration =
           Table.builder("accounts", Member.class, "email", String.class)
               .migratedFrom(members(kv), same -> same, same -> same)
-.usesOldTable()
+              .usesOldTable()
               .open(kv)
               .migration();
       String seeds = group.cluster().address(group.node().id());

@@ -1,27 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
-import java.util.Collection;
-import java.util.Set;
-import java.util.HashSet;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * Plays the steps of a migration in a random order, beside the writes of four versions of a
- * service. Each read must show the rows of a plain map, or be refused. Between the steps come corrected mappings, backfills, snapshots, early releases, and the drop of the old table. A second migration follows.
+ * service. Each read must show the rows of a plain map, or be refused. Between the steps come
+ * corrected mappings, backfills, snapshots, early releases, and the drop of the old table. A second
+ * migration follows.
  */
 final class MigrationModel {
   static final int IDS = 6;
- static final int BONUS = 100_000;
+  static final int BONUS = 100_000;
   static final List<String> EMAILS = List.of("a@", "b@", "c@", "d@", "e@", "f@", "g@", "h@", "i@");
 
   enum Version {
@@ -147,8 +149,9 @@ final class MigrationModel {
 
   /** Makes random steps, and then takes the migration to its end. */
   void play(int steps) {
-    try { begin(pick(List.of(Origin.values())));
- for (int i = 0; i < steps; i++) {
+    try {
+      begin(pick(List.of(Origin.values())));
+      for (int i = 0; i < steps; i++) {
         step(0);
       }
       call(Call.ROLL_BACK, () -> {});
@@ -248,7 +251,8 @@ final class MigrationModel {
 
   private void payBonus(Version version) {
     String name = "bonus-" + random.nextInt(3);
-    if (attempt(version, true, "pays " + name, () -> service.payBonus(version, name)) && paid.add(name)) {
+    if (attempt(version, true, "pays " + name, () -> service.payBonus(version, name))
+        && paid.add(name)) {
       rows.replaceAll((_, row) -> row.withBonus());
     }
   }
@@ -263,7 +267,8 @@ final class MigrationModel {
 
   private void readAt(Version version, Snapshot snapshot) {
     history.add(version + " reads at " + snapshot.timestamp());
-    succeeds(() -> assertRows(version, service.readAt(version, snapshot.timestamp()), snapshot.rows()));
+    succeeds(
+        () -> assertRows(version, service.readAt(version, snapshot.timestamp()), snapshot.rows()));
   }
 
   private static boolean succeeds(Runnable step) {
@@ -304,8 +309,8 @@ final class MigrationModel {
   private void forgetWhatOnlyTheNewShapeHad() {
     if (!service.serves(Version.NEW_SHAPE, false)) {
       rows.replaceAll((_, row) -> row.mapped(badge));
- isGilded &= !hasGildedARow;
- hasGildedARow = false;
+      isGilded &= !hasGildedARow;
+      hasGildedARow = false;
     }
   }
 
@@ -316,7 +321,12 @@ final class MigrationModel {
         old != null && random.nextBoolean()
             ? old
             : new Person(
-                id, "", pick(List.of("Mary", "Mary Ann")), pick(List.of("Li", "van Dam")), 0, "own");
+                id,
+                "",
+                pick(List.of("Mary", "Mary Ann")),
+                pick(List.of("Li", "van Dam")),
+                0,
+                "own");
     String email = old != null && random.nextBoolean() ? old.email() : pick(EMAILS);
     Person row = new Person(id, email, name.given(), name.family(), history.size(), name.badge());
     try {
@@ -326,7 +336,13 @@ final class MigrationModel {
         rows.put(
             id,
             version.hasOldShape()
-                ? new Person(id, email, split.given(), split.family(), row.visits(), old == null ? badge : old.badge())
+                ? new Person(
+                    id,
+                    email,
+                    split.given(),
+                    split.family(),
+                    row.visits(),
+                    old == null ? badge : old.badge())
                 : row);
       }
     } catch (DuplicateKeyException e) {
@@ -346,8 +362,7 @@ final class MigrationModel {
         version,
         false,
         "reads in way " + way,
-        () ->
-            assertRows(version, service.read(version, way), rows.values()));
+        () -> assertRows(version, service.read(version, way), rows.values()));
   }
 
   private boolean attempt(Version version, boolean isWrite, String what, Runnable step) {

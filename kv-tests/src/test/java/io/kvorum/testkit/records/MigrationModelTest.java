@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
-import io.kvorum.records.internal.tools.TableRemoval;
-import org.jspecify.annotations.Nullable;
-import java.util.function.UnaryOperator;
 import static io.kvorum.testkit.records.Instances.atomically;
 import static io.kvorum.testkit.records.Instances.through;
 import static io.kvorum.testkit.records.MigrationModel.EMAILS;
@@ -19,6 +16,7 @@ import io.kvorum.records.Migration.Phase;
 import io.kvorum.records.MigrationException;
 import io.kvorum.records.Table;
 import io.kvorum.records.internal.tools.Schemas;
+import io.kvorum.records.internal.tools.TableRemoval;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.records.MigrationModel.Call;
@@ -33,7 +31,9 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +47,8 @@ class MigrationModelTest {
       return new Member(person.id(), person.email(), person.name(), person.visits());
     }
 
-    Person toPerson(String badge) { return Person.ofName(id, email, name, visits, badge);
+    Person toPerson(String badge) {
+      return Person.ofName(id, email, name, visits, badge);
     }
   }
 
@@ -74,8 +75,6 @@ class MigrationModelTest {
     return Table.builder("accounts", Person.class, "email", String.class)
         .uniqueIndex("by-id", "id");
   }
-
-  
 
   private final class Service implements MigrationModel.Service {
     private final ReplicatedKv kv;
@@ -131,7 +130,8 @@ class MigrationModelTest {
       change(requireNonNull(accounts.get(Version.NEW_SHAPE)), "gild", Person::inGold);
     }
 
-    private static void change(Table<String, Person> table, String name, UnaryOperator<Person> change) {
+    private static void change(
+        Table<String, Person> table, String name, UnaryOperator<Person> change) {
       table.backfill(name, (tx, row) -> table.in(tx).update(row.email(), change));
     }
 
@@ -144,7 +144,9 @@ class MigrationModelTest {
     public List<Person> readAt(Version version, long timestamp) {
       ReadOptions then = ReadOptions.at(timestamp);
       return version.hasOldShape()
-          ? all(requireNonNull(members.get(version)).with(then)).stream().map(row -> row.toPerson("")).toList()
+          ? all(requireNonNull(members.get(version)).with(then)).stream()
+              .map(row -> row.toPerson(""))
+              .toList()
           : all(requireNonNull(accounts.get(version)).with(then));
     }
 

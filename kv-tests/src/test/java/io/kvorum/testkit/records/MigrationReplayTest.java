@@ -1,40 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
-import io.kvorum.testkit.KvorumTest;
-import io.kvorum.api.KvEntry;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.kvorum.api.ReadOptions;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.records.Migration;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.KeyRange;
-import io.kvorum.records.SchemaException;
-import java.util.stream.LongStream;
-import io.kvorum.records.Workers;
-import io.kvorum.records.internal.tools.TableRemoval;
-import io.kvorum.records.MigrationException;
-import java.util.function.BooleanSupplier;
-import io.kvorum.records.WorkQueue;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import java.time.Duration;
-import java.util.function.Consumer;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.UnaryOperator;
-import io.kvorum.api.InvalidArgumentException;
-import org.junit.jupiter.api.BeforeAll;
-import io.kvorum.api.KeyValue;
-import org.junit.jupiter.api.Test;
-import io.kvorum.records.Table;
-import static java.util.Objects.requireNonNull;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static io.kvorum.testkit.records.Instances.await;
 import static io.kvorum.testkit.records.Instances.bytes;
 import static io.kvorum.testkit.records.Instances.through;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.records.Migration;
 import io.kvorum.records.Migration.Phase;
+import io.kvorum.records.MigrationException;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.records.internal.tools.TableRemoval;
+import io.kvorum.testkit.KvorumTest;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 
 /** Any store reaches any release, and all that a table remembers follows its rows. */
 @KvorumTest
@@ -74,7 +75,8 @@ class MigrationReplayTest {
 
   private static Table.Builder<Long, Priced> from(Table<Long, Order> old, String currency) {
     return priced()
-        .migratedFrom(old, row -> new Priced(row.id(), row.email(), row.cents(), currency), Priced::toOrder);
+        .migratedFrom(
+            old, row -> new Priced(row.id(), row.email(), row.cents(), currency), Priced::toOrder);
   }
 
   private App app(ReplicatedKv store, String currency) {
@@ -84,7 +86,9 @@ class MigrationReplayTest {
   }
 
   private App withRows(int rows) {
-    orders().open(kv).insertAll(LongStream.rangeClosed(1, rows).mapToObj(MigrationReplayTest::order).toList());
+    orders()
+        .open(kv)
+        .insertAll(LongStream.rangeClosed(1, rows).mapToObj(MigrationReplayTest::order).toList());
     return app(kv, "EUR");
   }
 
@@ -105,7 +109,9 @@ class MigrationReplayTest {
   }
 
   private static long payOldBonus(Table<Long, Order> table) {
-    return table.backfill("bonus", (tx, row) -> table.in(tx).put(new Order(row.id(), row.email(), row.cents() + 500)));
+    return table.backfill(
+        "bonus",
+        (tx, row) -> table.in(tx).put(new Order(row.id(), row.email(), row.cents() + 500)));
   }
 
   private static void assertRefused(ThrowingCallable call, String... words) {
@@ -117,43 +123,60 @@ class MigrationReplayTest {
   }
 
   private List<String> keys(String prefix) {
-    return kv.scan(KeyRange.prefix(bytes(prefix)), 100).stream().map(entry -> new String(entry.key(), UTF_8)).toList();
+    return kv.scan(KeyRange.prefix(bytes(prefix)), 100).stream()
+        .map(entry -> new String(entry.key(), UTF_8))
+        .toList();
   }
 
   /** Makes a call whose process dies once a condition holds. */
   private void crash(Consumer<Migration> call, BooleanSupplier when) {
     ReplicatedKv dying =
-        through(kv, (method, store) -> {
-          if (method.matches("transact|deletePrefix") && when.getAsBoolean()) {
-            throw new MigrationModel.Crash();
-          }
-          return store.call();
-        });
-    assertThatThrownBy(() -> call.accept(app(dying, "EUR").migration)).isInstanceOf(MigrationModel.Crash.class);
+        through(
+            kv,
+            (method, store) -> {
+              if (method.matches("transact|deletePrefix") && when.getAsBoolean()) {
+                throw new MigrationModel.Crash();
+              }
+              return store.call();
+            });
+    assertThatThrownBy(() -> call.accept(app(dying, "EUR").migration))
+        .isInstanceOf(MigrationModel.Crash.class);
   }
 
   @Test
   void aCorrectedMappingReplacesTheValuesAndTheKeysOfTheFirstOne() {
     Table<Long, Order> old = withRows(4).orders;
-    Table.Builder<Long, Priced> shifted = Table.builder("shifted", Priced.class, "id", Long.class).uniqueIndex("by-email", "email");
+    Table.Builder<Long, Priced> shifted =
+        Table.builder("shifted", Priced.class, "id", Long.class).uniqueIndex("by-email", "email");
     Migration first =
         shifted
             .migratedFrom(
                 old,
-                row -> new Priced(row.id() + 1, row.email(), row.cents(), List.of("", "EUR", "EUR", "EUR").get((int) row.id())),
+                row ->
+                    new Priced(
+                        row.id() + 1,
+                        row.email(),
+                        row.cents(),
+                        List.of("", "EUR", "EUR", "EUR").get((int) row.id())),
                 row -> new Order(row.id() - 1, row.email(), row.cents()))
             .open(kv)
             .migration();
     assertThatThrownBy(first::start).isInstanceOf(MigrationException.class);
 
     Table<Long, Priced> corrected =
-        shifted.migratedFrom(old, row -> new Priced(row.id(), row.email(), row.cents(), "NOK"), Priced::toOrder).open(kv);
+        shifted
+            .migratedFrom(
+                old, row -> new Priced(row.id(), row.email(), row.cents(), "NOK"), Priced::toOrder)
+            .open(kv);
     old.remove(3L);
     corrected.migration().start();
     corrected.migration().complete();
 
     assertThat(rows(corrected))
-        .containsExactly(new Priced(1, "1@", 100, "NOK"), new Priced(2, "2@", 100, "NOK"), new Priced(4, "4@", 100, "NOK"));
+        .containsExactly(
+            new Priced(1, "1@", 100, "NOK"),
+            new Priced(2, "2@", 100, "NOK"),
+            new Priced(4, "4@", 100, "NOK"));
     assertThat(keys("orders/")).containsExactly("orders/schema");
   }
 
@@ -162,19 +185,27 @@ class MigrationReplayTest {
     App app = withRows(3);
     AtomicInteger scans = new AtomicInteger();
     ReplicatedKv slow =
-        through(kv, (method, store) -> {
-          if (method.equals("reverseScan") && scans.incrementAndGet() == 3) { // of the new table
-            Migration other =
-                app(through(kv, (name, call) -> {
-                  if (name.equals("reverseScan") && keys("priced/row/").isEmpty()) {
-                    throw new MigrationModel.Crash();
-                  }
-                  return call.call();
-                }), "NOK").migration;
-            assertThatThrownBy(other::start).isInstanceOf(MigrationModel.Crash.class);
-          }
-          return store.call();
-        });
+        through(
+            kv,
+            (method, store) -> {
+              if (method.equals("reverseScan")
+                  && scans.incrementAndGet() == 3) { // of the new table
+                Migration other =
+                    app(
+                            through(
+                                kv,
+                                (name, call) -> {
+                                  if (name.equals("reverseScan") && keys("priced/row/").isEmpty()) {
+                                    throw new MigrationModel.Crash();
+                                  }
+                                  return call.call();
+                                }),
+                            "NOK")
+                        .migration;
+                assertThatThrownBy(other::start).isInstanceOf(MigrationModel.Crash.class);
+              }
+              return store.call();
+            });
 
     app(slow, "EUR").migration.start();
 
@@ -215,16 +246,20 @@ class MigrationReplayTest {
   void noTableIsGivenUpInTheMiddleOfItsBackfill() {
     App app = withRows(2);
     app.migration.start();
-    assertThatThrownBy(() -> change(app.priced, "fill", row -> row.plus(0, List.of("", "NOK").get((int) row.id()))));
+    assertThatThrownBy(() ->
+        change(app.priced, "fill", row -> row.plus(0, List.of("", "NOK").get((int) row.id()))));
     app.migration.rollBack(); // it has only filled a new field
     app.migration.start();
 
-    assertThatThrownBy(() -> change(app.priced, "bonus", row -> row.plus(500 / (2 - (int) row.id()), "EUR")));
+    assertThatThrownBy(
+        () -> change(app.priced, "bonus", row -> row.plus(500 / (2 - (int) row.id()), "EUR")));
     assertRefused(() -> payOldBonus(app.orders), "finish it there");
     assertRefused(app.migration::rollBack, "\"bonus\" is not complete");
     assertThat(payBonus(app.priced)).isOne();
 
-    assertThatThrownBy(() -> app.orders.backfill("mail", (_, row) -> assertThat(List.of(0, 1).get((int) row.id())).isOne()));
+    assertThatThrownBy(() ->
+        app.orders.backfill(
+            "mail", (_, row) -> assertThat(List.of(0, 1).get((int) row.id())).isOne()));
     assertRefused(app.migration::complete, "\"mail\" is not complete");
     app.orders.backfill("mail", (_, _) -> {});
     app.migration.complete();
@@ -233,7 +268,8 @@ class MigrationReplayTest {
 
   @Test
   void aUniqueIndexDoesNotEndUnlessItIsDropped() {
-    Table<Long, Order> old = orders().uniqueIndex("by-email", "email").uniqueIndex("pair", "id", "cents").open(kv);
+    Table<Long, Order> old =
+        orders().uniqueIndex("by-email", "email").uniqueIndex("pair", "id", "cents").open(kv);
     old.insert(order(1));
     Migration migration = from(old, "EUR").index("by-email", "email").open(kv).migration();
     migration.start();
@@ -284,7 +320,8 @@ class MigrationReplayTest {
     app.migration.start();
     crash(Migration::complete, () -> app.migration.phase() == Phase.COMPLETING);
     app.priced.update(1L, row -> row.plus(1, "NOK"));
-    assertThat(requireNonNull(unaware.entries().first()).getValue()).isEqualTo(new Order(1, "1@", 101));
+    assertThat(requireNonNull(unaware.entries().first()).getValue())
+        .isEqualTo(new Order(1, "1@", 101));
 
     crash(Migration::complete, () -> keys("orders/row/").isEmpty());
     app.priced.insert(new Priced(4, "4@", 0, "NOK"));
@@ -315,7 +352,8 @@ class MigrationReplayTest {
     app.migration.start();
 
     assertThat(app.orders.entries().page(token, 9).items()).hasSize(2);
-    assertThatThrownBy(() -> app.priced.entries().page(token, 9)).isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> app.priced.entries().page(token, 9))
+        .isInstanceOf(InvalidArgumentException.class);
   }
 
   @Test
@@ -325,7 +363,8 @@ class MigrationReplayTest {
     assertThat(rows(either.orders)).containsExactly(order(1));
 
     kv.deletePrefix(new byte[0]);
-    assertThat(from(orders().open(kv), "EUR").usesOldTable().open(kv).migration().phase()).isEqualTo(Phase.DECLARED);
+    assertThat(from(orders().open(kv), "EUR").usesOldTable().open(kv).migration().phase())
+        .isEqualTo(Phase.DECLARED);
 
     kv.deletePrefix(new byte[0]);
     from(orders().open(kv), "EUR").usesNewTable().open(kv).insert(new Priced(1, "1@", 1, ""));
@@ -365,13 +404,16 @@ class MigrationReplayTest {
   }
 
   private static Table.Builder<Long, Priced> third(Table<Long, Priced> second) {
-    return Table.builder("third", Priced.class, "id", Long.class).replaces("orders", "priced").migratedFrom(second, same -> same, same -> same);
+    return Table.builder("third", Priced.class, "id", Long.class)
+        .replaces("orders", "priced")
+        .migratedFrom(second, same -> same, same -> same);
   }
 
   @Test
   void aStoreThatHasSkippedReleasesIsRefusedAndCatchesUp() {
     orders().open(kv).insert(order(1));
-    Table.Builder<Long, Priced> last = Table.builder("third", Priced.class, "id", Long.class).replaces("orders", "priced");
+    Table.Builder<Long, Priced> last =
+        Table.builder("third", Priced.class, "id", Long.class).replaces("orders", "priced");
     List<KeyValue> before = everything();
     assertRefused(() -> last.open(kv), "missed that migration", "migratedFrom", "tables drop");
     assertThat(everything()).isEqualTo(before);
@@ -391,17 +433,30 @@ class MigrationReplayTest {
   void aChainOfMigrationsNeedsNoCallInANewStore() {
     third(app(kv, "EUR").priced).usesNewTable().open(kv).insert(new Priced(1, "1@", 1, ""));
 
-    assertThat(rows(Table.builder("third", Priced.class, "id", Long.class).replaces("orders", "priced").open(kv))).hasSize(1);
+    assertThat(
+            rows(
+                Table.builder("third", Priced.class, "id", Long.class)
+                    .replaces("orders", "priced")
+                    .open(kv)))
+        .hasSize(1);
   }
 
   @Test
   void aDryRunListsTheBadRowsAndChangesNothing() {
     Table<Long, Order> old = orders().open(kv);
-    old.insertAll(List.of(order(1), new Order(2, "1@", 2), new Order(3, "3@", 100), new Order(4, "4@", -1), new Order(5, "5@", 5), new Order(6, "1@", 6)));
+    old.insertAll(
+        List.of(
+            order(1),
+            new Order(2, "1@", 2),
+            new Order(3, "3@", 100),
+            new Order(4, "4@", -1),
+            new Order(5, "5@", 5),
+            new Order(6, "1@", 6)));
     Migration migration =
         Table.builder("by-email", Order.class, "email", String.class)
             .uniqueIndex("by-cents", "cents")
-            .migratedFrom(old, row -> new Order(row.id(), row.email(), Math.abs(row.cents())), same -> same)
+            .migratedFrom(
+                old, row -> new Order(row.id(), row.email(), Math.abs(row.cents())), same -> same)
             .open(kv)
             .migration();
     long before = kv.readTimestamp();
@@ -435,14 +490,16 @@ class MigrationReplayTest {
     migration.start();
     await(() -> isOpen(early));
     assertThat(isOpen(app.orders)).isTrue();
-    assertThatThrownBy(() -> orders().open(kv).awaitOpen(Duration.ZERO)).hasMessageContaining("migratedFrom");
+    assertThatThrownBy(() -> orders().open(kv).awaitOpen(Duration.ZERO))
+        .hasMessageContaining("migratedFrom");
 
     migration.complete();
     assertThat(isOpen(running)).isTrue();
     assertThat(running.problem().orElseThrow()).contains("use the new table");
     assertThat(early.problem()).isEmpty();
     assertRefused(() -> from(app.orders, "EUR").usesOldTable().open(kv), "use the new table");
-    assertThatThrownBy(() -> priced().usesNewTable().open(kv)).isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> priced().usesNewTable().open(kv))
+        .isInstanceOf(InvalidArgumentException.class);
   }
 
   @Test
@@ -452,14 +509,16 @@ class MigrationReplayTest {
     queue.enqueue(order(1));
     List<Integer> attempts = new CopyOnWriteArrayList<>();
     try (Workers _ =
-        queue.work(1, job -> {
-          attempts.add(job.attempt());
-          try {
-            job.complete(tx -> app.priced.in(tx).remove(job.payload().id()));
-          } catch (SchemaException e) {
-            throw new IllegalStateException("wrapped by the handler", e);
-          }
-        })) {
+        queue.work(
+            1,
+            job -> {
+              attempts.add(job.attempt());
+              try {
+                job.complete(tx -> app.priced.in(tx).remove(job.payload().id()));
+              } catch (SchemaException e) {
+                throw new IllegalStateException("wrapped by the handler", e);
+              }
+            })) {
       await(() -> attempts.size() > 2);
       app.migration.start();
       await(() -> queue.statistics().depth() == 0);

@@ -89,7 +89,7 @@ class MigrationTest {
   MigrationTest(ReplicatedKv kv) {
     this.kv = kv;
     kv.deletePrefix(new byte[0]);
- oldTable().open(kv); // an earlier release
+    oldTable().open(kv); // an earlier release
     app = App.open(kv);
   }
 
@@ -324,7 +324,7 @@ class MigrationTest {
     app.members.put(member(1));
     Table<String, Account> next =
         Table.builder("next", Account.class, "email", String.class)
-.uniqueIndex("by-phone", "phone")
+            .uniqueIndex("by-phone", "phone")
             .migratedFrom(app.accounts, same -> same, same -> same)
             .open(kv);
     assertRefused(next.migration()::start);

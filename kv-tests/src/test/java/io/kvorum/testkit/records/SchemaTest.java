@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
-import io.kvorum.records.internal.schema.Schema;
-import io.kvorum.records.internal.tools.Schemas;
 import static io.kvorum.testkit.records.Instances.atomically;
 import static io.kvorum.testkit.records.Instances.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -26,6 +24,8 @@ import io.kvorum.records.SchemaException;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
+import io.kvorum.records.internal.schema.Schema;
+import io.kvorum.records.internal.tools.Schemas;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.contract.Decorated;
@@ -165,8 +165,17 @@ class SchemaTest {
     record Noted(String id, Map<Float, NotedTier> tiers, List<NotedTier> more) {}
     Table<String, Plan> first = table(Plan.class).open(kv);
     Table<String, Noted> second =
-        table(Noted.class).added("tiers.note", "").added("tiers.limit", 1e11f).added("more.note", "").added("more.limit", 1e11f).open(kv);
-    Noted row = new Noted("a", Map.of(1e11f, new NotedTier("gold", "by phone", 1e11f)), List.of(new NotedTier("x", "", 1e11f)));
+        table(Noted.class)
+            .added("tiers.note", "")
+            .added("tiers.limit", 1e11f)
+            .added("more.note", "")
+            .added("more.limit", 1e11f)
+            .open(kv);
+    Noted row =
+        new Noted(
+            "a",
+            Map.of(1e11f, new NotedTier("gold", "by phone", 1e11f)),
+            List.of(new NotedTier("x", "", 1e11f)));
     Runnable store =
         () -> {
           second.put(row);
@@ -203,12 +212,16 @@ class SchemaTest {
         };
 
     store.run();
-    assertThat(table(Corrected.class).renamed("weight", "mass").open(kv).get("a").mass()).isEqualTo(2f);
+    assertThat(table(Corrected.class).renamed("weight", "mass").open(kv).get("a").mass())
+        .isEqualTo(2f);
 
     store.run();
     byte[] ofJava17 = bytes(stored("t/schema").replace("1.0E11", "9.9999998E10"));
-    assertThat(Schema.parse("t", ofJava17).mismatchWith(Schema.parse("t", kv.get(bytes("t/schema"))))).isEmpty();
-    assertThat(table(Filled.class).index("i", "mass").open(kv).entriesBy("i").under(2f).count()).isOne();
+    assertThat(
+            Schema.parse("t", ofJava17).mismatchWith(Schema.parse("t", kv.get(bytes("t/schema")))))
+        .isEmpty();
+    assertThat(table(Filled.class).index("i", "mass").open(kv).entriesBy("i").under(2f).count())
+        .isOne();
   }
 
   @Test
@@ -222,7 +235,8 @@ class SchemaTest {
     }
     table(Bare.class).open(kv).insert(new Bare("a"));
 
-    assertThatThrownBy(() -> table(Shared.class).added("slug", null).added("code", null).index("i", "slug").open(kv))
+    assertThatThrownBy(() ->
+            table(Shared.class).added("slug", null).added("code", null).index("i", "slug").open(kv))
         .hasMessageContaining("gives code another value");
     assertThat(stored("t/row/a")).isEqualTo("{\"id\":\"a\"}");
   }
@@ -636,6 +650,7 @@ class SchemaTest {
 
     table(Coded.class).added("code", null).uniqueIndex("u", "code").open(kv);
     table(User2.class)
+        .removed("code", null)
         .added("credit", BigDecimal.ONE)
         .uniqueIndex("both", "credit", "city")
         .open(kv);

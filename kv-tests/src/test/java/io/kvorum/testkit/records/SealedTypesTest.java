@@ -1,33 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
-import io.kvorum.testkit.KvorumTest;
-import io.kvorum.api.KvEntry;
-import io.kvorum.records.DuplicateKeyException;
-import java.util.Map;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.KeyRange;
-import io.kvorum.records.internal.tools.Schemas;
-import io.kvorum.records.Workers;
-import io.kvorum.records.JobState;
-import io.kvorum.records.WorkQueue;
-import java.net.URI;
-import java.util.Set;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import io.kvorum.records.Table;
-import io.kvorum.api.InvalidArgumentException;
-import org.junit.jupiter.api.BeforeAll;
-import java.util.Currency;
-import org.junit.jupiter.api.Test;
-import io.kvorum.api.CodecException;
-import static java.util.Objects.requireNonNull;
+import static io.kvorum.testkit.records.Instances.await;
+import static io.kvorum.testkit.records.Instances.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
-import static io.kvorum.testkit.records.Instances.await;
-import static io.kvorum.testkit.records.Instances.bytes;
+
+import io.kvorum.api.CodecException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvEntry;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.DuplicateKeyException;
+import io.kvorum.records.JobState;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.records.Workers;
+import io.kvorum.records.internal.tools.Schemas;
+import io.kvorum.testkit.KvorumTest;
+import java.net.URI;
+import java.util.Currency;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 
 /** Sealed interfaces, currencies and URIs as fields and payloads, over several versions. */
 @KvorumTest
@@ -111,9 +112,12 @@ class SealedTypesTest {
     first.insert(sale);
     assertThat(first.get(1L)).isEqualTo(sale);
     assertThat(stored("t/row/0000000000000000001"))
-        .isEqualTo("{\"id\":1,\"payment\":{\"Card\":{\"number\":\"42\"}},\"refunds\":[{\"Cash\":{}}]}");
-    assertThatThrownBy(() -> table(WithoutCash.Sale.class).open(kv)).hasMessageContainingAll("may hold Cash", "keep the old cases");
-    assertThatThrownBy(() -> table(V2.Sale.class).open(kv)).hasMessageContaining("payment.Card.pan is new");
+        .isEqualTo(
+            "{\"id\":1,\"payment\":{\"Card\":{\"number\":\"42\"}},\"refunds\":[{\"Cash\":{}}]}");
+    assertThatThrownBy(() -> table(WithoutCash.Sale.class).open(kv))
+        .hasMessageContainingAll("may hold Cash", "keep the old cases");
+    assertThatThrownBy(() -> table(V2.Sale.class).open(kv))
+        .hasMessageContaining("payment.Card.pan is new");
 
     Table<Long, V2.Sale> second = second().open(kv);
     assertThat(requireNonNull(second.get(1L)).payment()).isEqualTo(new V2.Card("42", 1));
@@ -124,7 +128,9 @@ class SealedTypesTest {
     assertThat(requireNonNull(second.get(1L)).payment()).isEqualTo(new V2.Card("43", 7));
     first.put(new V1.Sale(1, new V1.Cash(), List.of()));
     assertThat(requireNonNull(second.get(1L)).payment()).isEqualTo(new V2.Cash());
-    assertThatThrownBy(() -> table(V1.Sale.class).open(kv).get(2L)).isInstanceOf(CodecException.class).hasStackTraceContaining("no case Debit");
+    assertThatThrownBy(() -> table(V1.Sale.class).open(kv).get(2L))
+        .isInstanceOf(CodecException.class)
+        .hasStackTraceContaining("no case Debit");
   }
 
   @Test
@@ -132,17 +138,27 @@ class SealedTypesTest {
     Table<Long, V1.Sale> first = table(V1.Sale.class).open(kv);
     first.insert(new V1.Sale(1, new V1.Card("42"), List.of(new V1.Cash())));
     Table<Long, V2.Sale> sales =
-        second().index("by-kind", "payment").uniqueIndex("by-card", "payment.Card.pan").index("by-refund", "refunds[]").open(kv);
+        second()
+            .index("by-kind", "payment")
+            .uniqueIndex("by-card", "payment.Card.pan")
+            .index("by-refund", "refunds[]")
+            .open(kv);
     first.insert(new V1.Sale(2, new V1.Cash(), List.of()));
     sales.insert(new V2.Sale(3, new V2.Debit("NO93"), List.of(new V2.Cash())));
 
-    assertThat(sales.entriesBy("by-kind").under(V2.Cash.class).map(KvEntry::getKey).stream()).containsExactly(2L);
-    assertThat(sales.entriesBy("by-kind").counts().stream()).map(Map.Entry::getKey).containsExactly(V2.Card.class, V2.Cash.class, V2.Debit.class);
+    assertThat(sales.entriesBy("by-kind").under(V2.Cash.class).map(KvEntry::getKey).stream())
+        .containsExactly(2L);
+    assertThat(sales.entriesBy("by-kind").counts().stream())
+        .map(Map.Entry::getKey)
+        .containsExactly(V2.Card.class, V2.Cash.class, V2.Debit.class);
     assertThat(sales.entriesBy("by-refund").under(V2.Cash.class).count()).isEqualTo(2);
     assertThat(requireNonNull(sales.getBy("by-card", "42")).id()).isOne();
-    assertThatThrownBy(() -> first.insert(new V1.Sale(4, new V1.Card("42"), List.of()))).isInstanceOf(DuplicateKeyException.class);
-    assertThatThrownBy(() -> sales.entriesBy("by-kind").under("Cash").count()).hasMessageContaining("the class of a case");
-    assertThatThrownBy(() -> second().index("i", "payment.Cheque.bank").open(kv)).hasMessageContaining("no case Cheque");
+    assertThatThrownBy(() -> first.insert(new V1.Sale(4, new V1.Card("42"), List.of())))
+        .isInstanceOf(DuplicateKeyException.class);
+    assertThatThrownBy(() -> sales.entriesBy("by-kind").under("Cash").count())
+        .hasMessageContaining("the class of a case");
+    assertThatThrownBy(() -> second().index("i", "payment.Cheque.bank").open(kv))
+        .hasMessageContaining("no case Cheque");
     Schemas.of(kv).check("t", defect -> fail(defect.toString()));
 
     assertThat(stored("t/schema")).startsWith("{\"format\":4,");
@@ -155,26 +171,36 @@ class SealedTypesTest {
   void aJobOfANewCaseWaitsForAVersionThatKnowsIt() throws Exception {
     WorkQueue<V1.Payment> first = WorkQueue.builder("q", V1.Payment.class).maxAttempts(1).open(kv);
     WorkQueue<V2.Payment> second =
-        WorkQueue.builder("q", V2.Payment.class).added("Card.month", 1).renamed("Card.number", "Card.pan").open(kv);
-    List<String> waiting = List.of(second.enqueue(new V2.Debit("NO93")), second.enqueue(new V2.Card("42", 7)));
+        WorkQueue.builder("q", V2.Payment.class)
+            .added("Card.month", 1)
+            .renamed("Card.number", "Card.pan")
+            .open(kv);
+    List<String> waiting =
+        List.of(second.enqueue(new V2.Debit("NO93")), second.enqueue(new V2.Card("42", 7)));
     second.enqueue(new V2.Card("43", 1));
     List<Object> ran = new CopyOnWriteArrayList<>();
 
     try (Workers _ = first.work(1, job -> ran.add(job.payload()))) {
-      await(() -> ran.size() == 1 && waiting.stream().allMatch(id -> first.find(id).orElseThrow().state() == JobState.DELAYED));
+      await(() ->
+          ran.size() == 1
+              && waiting.stream()
+                  .allMatch(id -> first.find(id).orElseThrow().state() == JobState.DELAYED));
     }
     try (Workers _ = second.work(1, job -> ran.add(job.payload()))) {
       await(() -> ran.size() == 3);
     }
-    assertThat(ran).containsExactlyInAnyOrder(new V1.Card("43"), new V2.Debit("NO93"), new V2.Card("42", 7));
+    assertThat(ran)
+        .containsExactlyInAnyOrder(new V1.Card("43"), new V2.Debit("NO93"), new V2.Card("42", 7));
   }
 
   @Test
   void anUnsuitableTypeIsRefused() {
     record Row(long id, Mixed mixed) {}
     assertThatThrownBy(() -> table(Row.class).open(kv)).hasMessageContaining("must be records");
-    assertThatThrownBy(() -> WorkQueue.builder("q", Tree.class).open(kv)).hasMessageContaining("recursive");
-    assertThatThrownBy(() -> WorkQueue.builder("q", Runnable.class)).isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> WorkQueue.builder("q", Tree.class).open(kv))
+        .hasMessageContaining("recursive");
+    assertThatThrownBy(() -> WorkQueue.builder("q", Runnable.class))
+        .isInstanceOf(InvalidArgumentException.class);
     assertThat(kv.scan(KeyRange.all(), 1)).isEmpty();
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.queue;
 
-import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.records.Workers;
+import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.records.internal.queue.QueueStore.Claimed;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -125,7 +125,8 @@ public final class PayloadReader<J> {
               + "."
               + name
               + ", which this version of the application does not know; the job waits for a"
-              + " version that knows this " + member);
+              + " version that knows this "
+              + member);
     }
   }
 

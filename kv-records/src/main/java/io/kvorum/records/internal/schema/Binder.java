@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
-import java.util.Locale;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.SchemaException;
@@ -16,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -328,7 +328,7 @@ public final class Binder {
     }
     Shape shape = record.fields.computeIfAbsent(stored, any -> new Shape());
     shape.isRemoved = true;
- Object value = removed.get(path);
+    Object value = removed.get(path);
     value = value instanceof Optional<?> optional ? optional.orElse(null) : value;
     value = value instanceof Enum<?> constant ? constant.name() : value;
     String type = shape.type;
@@ -395,7 +395,8 @@ public final class Binder {
 
   private void declareConstants(Shape shape, Scalar<?> scalar, String path) {
     if (scalar.type().isEnum()) {
-      List<String> own = Arrays.stream(scalar.type().getEnumConstants()).map(scalar::print).toList();
+      List<String> own =
+          Arrays.stream(scalar.type().getEnumConstants()).map(scalar::print).toList();
       declareNames(shape, own, "enum", scalar.type(), "constant", path);
     }
   }
@@ -444,7 +445,8 @@ public final class Binder {
   }
 
   private SchemaException refusal(String path, String problem) {
-    return new SchemaException(name, (path.isEmpty() ? "the payload" : "field " + path) + " " + problem);
+    return new SchemaException(
+        name, (path.isEmpty() ? "the payload" : "field " + path) + " " + problem);
   }
 
   private static Constructor<?> constructor(Class<?> type) {

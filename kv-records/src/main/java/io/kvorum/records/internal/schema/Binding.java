@@ -57,8 +57,10 @@ public sealed interface Binding {
     return switch (unwrapped()) {
       case OfRecord record ->
           record.fields().stream()
-              .anyMatch(each -> each.storedName().equals(path.get(0)) && each.binding().declares(rest));
-      case OfSealed sealed -> sealed.cases().get(path.get(0)) instanceof OfRecord known && known.declares(rest);
+              .anyMatch(
+                  each -> each.storedName().equals(path.get(0)) && each.binding().declares(rest));
+      case OfSealed sealed ->
+          sealed.cases().containsKey(path.get(0)) && sealed.named(path.get(0)).declares(rest);
       case OfCollection list -> list.element().declares(rest);
       case OfMap map -> map.element().declares(rest);
       case OfScalar _, OfOptional _ -> false;
@@ -123,7 +125,7 @@ public sealed interface Binding {
       List<Object> array = new ArrayList<>();
       ((Collection<?>) value).forEach(each -> array.add(element.encode(each)));
       if (isSet) {
- array.sort(SET_ORDER);
+        array.sort(SET_ORDER);
       }
       return array;
     }
@@ -345,7 +347,8 @@ public sealed interface Binding {
         return MISMATCH;
       }
       in.nextToken();
-      return named(name).read(in) instanceof FieldValues value && in.nextToken() == JsonToken.END_OBJECT
+      return named(name).read(in) instanceof FieldValues value
+              && in.nextToken() == JsonToken.END_OBJECT
           ? Map.of(name, value)
           : MISMATCH;
     }

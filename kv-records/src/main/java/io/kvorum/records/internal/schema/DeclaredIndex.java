@@ -42,7 +42,10 @@ public record DeclaredIndex(
         throw unsuitable(name, text, flaw.get());
       }
       fields.add(field);
-      types.add(binding instanceof Binding.OfSealed sealed ? sealed.ofCases() : (Binding.OfScalar) binding);
+      types.add(
+          binding instanceof Binding.OfSealed sealed
+              ? sealed.ofCases()
+              : (Binding.OfScalar) binding);
     }
     return new DeclaredIndex(name, isUnique, fields, types);
   }

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import java.util.List;
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.records.internal.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import static java.util.Objects.requireNonNull;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Gives each float and double one spelling, so that trees can be compared. Rows from Java 17 have
  * other digits for some values, such as 9.9999998E10 for 1e11f.
@@ -36,11 +38,12 @@ public final class Floats {
       }
       case Map<?, ?> _ -> {
         Map<String, Object> object = new LinkedHashMap<>();
-        Json.object(node).forEach((key, value) -> {
-          Shape inner = element != null ? element : shape.fields.get(key);
-          object.put(
-              respelled(shape.keyType(), key), inner == null ? value : respelled(inner, value));
-        });
+        Json.object(node)
+            .forEach((key, value) -> {
+              Shape inner = element != null ? element : shape.fields.get(key);
+              object.put(
+                  respelled(shape.keyType(), key), inner == null ? value : respelled(inner, value));
+            });
         yield object;
       }
       default -> node;

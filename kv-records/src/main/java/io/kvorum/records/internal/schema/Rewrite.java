@@ -164,8 +164,11 @@ public final class Rewrite {
   private Object mergeCase(
       Binding.OfSealed sealed, Shape shape, Map<String, Object> now, Map<String, Object> old) {
     Map<String, Object> merged = new LinkedHashMap<>();
-    sealed.cases().forEach((name, record) ->
-        merged.compute(name, (_, _) -> merge(record, shape.field(name), now.get(name), old.get(name))));
+    sealed
+        .cases()
+        .forEach((name, record) ->
+            merged.compute(
+                name, (_, _) -> merge(record, shape.field(name), now.get(name), old.get(name))));
     return merged;
   }
 

@@ -12,7 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of a table's rows or a queue's payloads, for one version of their record type. */
-public record RowCodec<R>(String name, Class<R> type, Binding binding, Shape shape, ParsedRows parsed)
+public record RowCodec<R>(
+    String name, Class<R> type, Binding binding, Shape shape, ParsedRows parsed)
     implements Codec<R> {
 
   public RowCodec(String name, Class<R> type, Binding binding, Shape shape) {

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
-import java.util.List;
-import java.net.URI;
-import java.util.Currency;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.Codec;
 import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -26,7 +24,9 @@ import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Base64;
+import java.util.Currency;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -107,7 +107,10 @@ public record Scalar<T>(
         text -> Year.of(Integer.parseInt(text)),
         int64.as(n -> Year.of(n.intValue()), year -> (long) year.getValue()));
     add(MonthDay.class, MonthDay::parse, Codec.utf8().as(MonthDay::parse, MonthDay::toString));
-    add(Currency.class, Currency::getInstance, Codec.utf8().as(Currency::getInstance, Currency::toString));
+    add(
+        Currency.class,
+        Currency::getInstance,
+        Codec.utf8().as(Currency::getInstance, Currency::toString));
     add(URI.class, URI::create, Codec.utf8().as(URI::create, URI::toString));
     add(OffsetTime.class, OffsetTime::parse, null);
     add(Period.class, Period::parse, null);

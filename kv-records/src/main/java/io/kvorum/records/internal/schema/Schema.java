@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.schema;
 
-import io.kvorum.records.internal.WrongPhase;
-import static java.util.Objects.requireNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
@@ -19,6 +18,7 @@ import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.WrongPhase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -155,7 +155,8 @@ public final class Schema {
   private static boolean hasKnownFormat(Map<String, Object> json) {
     Object format = json.get("format");
     return PLAIN_FORMAT.equals(format)
-        || (Stream.of(EXTENDED_FORMAT, MIGRATING_FORMAT, LATER_TYPES_FORMAT).anyMatch(known -> known.equals(format))
+        || (Stream.of(EXTENDED_FORMAT, MIGRATING_FORMAT, LATER_TYPES_FORMAT)
+                .anyMatch(known -> known.equals(format))
             && json.containsKey("indexes"));
   }
 
@@ -172,7 +173,9 @@ public final class Schema {
     if (!indexedFields().allMatch(field -> field.hasEarlyType(row))) {
       return LATER_TYPES_FORMAT;
     }
-    return bindingMigration() != null ? MIGRATING_FORMAT : isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT;
+    return bindingMigration() != null
+        ? MIGRATING_FORMAT
+        : isPlain() ? PLAIN_FORMAT : EXTENDED_FORMAT;
   }
 
   /** Describes a stored value; empty if it is not a schema. */
@@ -294,7 +297,10 @@ public final class Schema {
     if (state == null || state.allowsUseOf(name)) {
       return this;
     }
-    throw WrongPhase.refusal(name, state + (isReplaced()
+    throw WrongPhase.refusal(
+        name,
+        state
+            + (isReplaced()
                 ? "; use the new table"
                 : "; use the old table until the migration's start() has returned"));
   }

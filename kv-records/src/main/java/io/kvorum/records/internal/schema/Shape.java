@@ -55,7 +55,7 @@ public final class Shape {
     shape.element = json.containsKey("of") ? fromJson(json.get("of")) : null;
     shape.hasDefault = json.containsKey("default");
     shape.defaultValue = json.get("default");
- shape.isRemoved = json.containsKey("removed");
+    shape.isRemoved = json.containsKey("removed");
     shape.aliases.addAll(Json.strings(json.getOrDefault("aliases", List.of())));
     shape.constants.addAll(Json.strings(json.getOrDefault("constants", List.of())));
     Json.object(json.getOrDefault("fields", Map.of()))
@@ -73,9 +73,9 @@ public final class Shape {
       json.put("default", defaultValue);
     }
     if (isRemoved) {
- json.put("removed", true);
- }
- if (!aliases.isEmpty()) {
+      json.put("removed", true);
+    }
+    if (!aliases.isEmpty()) {
       json.put("aliases", List.copyOf(aliases));
     }
     if (!constants.isEmpty()) {

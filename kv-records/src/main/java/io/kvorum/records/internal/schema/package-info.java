@@ -21,11 +21,19 @@
  * }</pre>
  *
  * <p>The new table of a migration has "incoming" from its creation on. The old table has the same
- * value as "outgoing", except in the phase DECLARED. The run is "" until the first start or rollback, so also in a migration that its declaration has advanced in a new store. The format is 4 while an index has a field of the type "sealed", "Currency" or "URI". Otherwise it is 3 while a table has "outgoing", or "incoming" in another phase than COMPLETE. Otherwise it is 2 exactly while an index has "[]" or "lower".
+ * value as "outgoing", except in the phase DECLARED. The run is "" until the first start or
+ * rollback, so also in a migration that its declaration has advanced in a new store. The format is
+ * 4 while an index has a field of the type "sealed", "Currency" or "URI". Otherwise it is 3 while a
+ * table has "outgoing", or "incoming" in another phase than COMPLETE. Otherwise it is 2 exactly
+ * while an index has "[]" or "lower".
  *
- * <p>A field is "removed" from the open that declares so. It loses this mark with the first write of a table that has the field, and that was opened after the mark. An open would not do for that: it may lack the right to write.
+ * <p>A field is "removed" from the open that declares so. It loses this mark with the first write
+ * of a table that has the field, and that was opened after the mark. An open would not do for that:
+ * it may lack the right to write.
  *
- * <p>The type "sealed" has a record for each case in "fields", with the default null, and their names in "constants". Its value is {@code {CASE: record}}. So a path leads through a case as through a field.
+ * <p>The type "sealed" has a record for each case in "fields", with the default null, and their
+ * names in "constants". Its value is {@code {CASE: record}}. So a path leads through a case as
+ * through a field.
  *
  * <p>While {@code kv undo} writes the keys, the schema has a first field {@code "undo"}, with the
  * value {@code "reset"} or {@code "revert"} ({@code "merge"} in release 0.5), and {@code
@@ -40,8 +48,9 @@
  * an alias; it is never read.
  *
  * <p>In JSON, times are ISO 8601 strings, enum constants their names, byte arrays Base64, and
- * infinities and NaN strings. A currency is its code. Floats that Java 17 has written may have other digits, so {@code Floats} respells a tree before it is compared. An empty {@code Optional} is null. A type's name in a shape is only
- * compared, and never used to load a class.
+ * infinities and NaN strings. A currency is its code. Floats that Java 17 has written may have
+ * other digits, so {@code Floats} respells a tree before it is compared. An empty {@code Optional}
+ * is null. A type's name in a shape is only compared, and never used to load a class.
  *
  * <p>Only Jackson's streaming parser reads the JSON, so stored text cannot choose a class.
  *

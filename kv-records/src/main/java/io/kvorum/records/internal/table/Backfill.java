@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -17,6 +16,7 @@ import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.schema.Schema;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,7 @@ public final class Backfill {
   private final RowStore table;
   private final BiConsumer<Transaction, KeyValue> action;
   private final String name;
- private final String subject;
+  private final String subject;
   private final byte[] stateKey;
   private final RowScan scan;
   private final StepLoop loop;
@@ -66,7 +66,7 @@ public final class Backfill {
   public Backfill(RowStore table, String name, BiConsumer<Transaction, KeyValue> action) {
     this.table = table;
     this.name = name;
- this.action = action;
+    this.action = action;
     subject = "backfill \"" + name + "\" of table \"" + table.name + "\"";
     stateKey = Description.backfillKey(table.name, name);
     scan = new RowScan(table);
@@ -166,12 +166,12 @@ public final class Backfill {
     table.prefetch.rows(tx, () -> all.stream().limit(step.maxItems()).map(table::primaryKey));
     int done = 0;
     long rows = 0;
- BackfillTrace trace = new BackfillTrace(table.name);
- for (; done < all.size() && step.admit(); done++) {
+    BackfillTrace trace = new BackfillTrace(table.name);
+    for (; done < all.size() && step.admit(); done++) {
       rows += handle(tx, step, trace, all.get(done), done) ? 1 : 0;
     }
     state = listed.from().advanced(rows, done < all.size() ? all.get(done) : listed.next());
- state = state.with(trace.remaining(state.marks()));
+    state = state.with(trace.remaining(state.marks()));
     tx.put(stateKey, state.bytes());
     return new Outcome(state, rows);
   }

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import java.util.Optional;
-import io.kvorum.api.LargeValueException;
-import java.util.HashSet;
-import io.kvorum.api.KeyValue;
-import java.util.Set;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.records.internal.Json;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +36,6 @@ public record BackfillState(long rows, List<KeyRange> rest, Set<Mark> marks) {
     PARTLY_LOST
   }
 
-
   /** Throws {@link CodecException} if a write from outside the table has damaged the value. */
   public static BackfillState parse(byte[] key, byte[] value) {
     try {
@@ -47,7 +46,8 @@ public record BackfillState(long rows, List<KeyRange> rest, Set<Mark> marks) {
         rest.add(KeyRange.of(bytesOf(range.get("from")), bytesOf(range.get("to"))));
       }
       Set<Mark> marks = new HashSet<>();
-      Json.strings(json.getOrDefault("marks", List.of())).forEach(mark -> marks.add(Mark.valueOf(mark)));
+      Json.strings(json.getOrDefault("marks", List.of()))
+          .forEach(mark -> marks.add(Mark.valueOf(mark)));
       return new BackfillState(Long.parseLong(String.valueOf(json.get("rows"))), rest, marks);
     } catch (IllegalArgumentException e) {
       throw new CodecException("value", key, e);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import org.jspecify.annotations.Nullable;
 import java.util.HashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What the actions in one step of a backfill have done to the rows of a migration. An action may
  * write any row through any {@code Table}, so the writes find the trace by their thread.

@@ -111,7 +111,8 @@ record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> co
     return record;
   }
 
-  private void checkReadsAs(Map<String, Object> filled, Map<String, Object> read, byte[] primaryKey) {
+  private void checkReadsAs(
+      Map<String, Object> filled, Map<String, Object> read, byte[] primaryKey) {
     Map<String, Object> again;
     try {
       again = Json.object(codec.binding().encode(codec.decode(filled)));
@@ -141,7 +142,9 @@ record ComputedFields(RowStore table, Schema schema, Index index, RowCodec<?> co
             + table.show(primaryKey)
             + ": the constructor of "
             + codec.type().getSimpleName()
-            + " " + deed + ". To overwrite such values, open the table without this index, and call"
+            + " "
+            + deed
+            + ". To overwrite such values, open the table without this index, and call"
             + " table.backfill(\"store-"
             + index.id()
             + "\", (tx, row) -> table.in(tx).update(row."

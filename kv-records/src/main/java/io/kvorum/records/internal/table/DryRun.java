@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.api.KeyRange;
-import java.util.Arrays;
-import java.util.List;
-import io.kvorum.api.InvalidArgumentException;
-import java.util.TreeMap;
-import io.kvorum.api.LargeValueException;
-import io.kvorum.records.internal.schema.Index;
-import java.util.function.BiConsumer;
-import io.kvorum.records.internal.Fingerprints;
-import io.kvorum.api.KeyValue;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import io.kvorum.api.CodecException;
-import java.util.HashMap;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.records.internal.Fingerprints;
+import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
-import java.util.Map;
+import io.kvorum.records.internal.schema.StoredText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import io.kvorum.records.internal.schema.StoredText;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Finds the rows that a migration could not copy. Writes nothing, and takes bounded memory. One
  * thread.
@@ -90,7 +91,8 @@ final class DryRun<A, B> {
             },
             page -> {
               for (KeyValue row : page) {
-                claimsOf(row).forEach(claim -> visitor.accept(row.key(), fingerprints.of(claim.key())));
+                claimsOf(row)
+                    .forEach(claim -> visitor.accept(row.key(), fingerprints.of(claim.key())));
               }
             });
   }
@@ -103,7 +105,8 @@ final class DryRun<A, B> {
       byte[] newKey = to.keyOf(row);
       Map<String, Object> tree = to.codec().rewrite(to.codec().tree(row), target.row, null);
       var _ = StoredText.bytes(target.name, target.row, tree);
-      List<Claim> claims = new ArrayList<>(List.of(new Claim(to.store().rowKey(newKey), newKey, null)));
+      List<Claim> claims =
+          new ArrayList<>(List.of(new Claim(to.store().rowKey(newKey), newKey, null)));
       for (Index index : target.indexes.values()) {
         Set<Index.Entry> entries = index.entriesOf(target.row, tree, newKey);
         to.store().checkLimits(index, Index.excess(entries, newKey), newKey);

@@ -6,7 +6,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.StepLoop;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /** Deletes a range of a table's keys. */
@@ -23,8 +22,10 @@ record KeySweep(RowStore table) {
     }
   }
 
-  /** Deletes keys, in transactions, as long as these find a condition to hold. Returns their number. */
- long deleteInSteps(KeyRange all, Predicate<Transaction> condition) {
+  /**
+   * Deletes keys, in transactions, as long as these find a condition to hold. Returns their number.
+   */
+  long deleteInSteps(KeyRange all, Predicate<Transaction> condition) {
     String work = "a deletion in table \"" + table.name + "\"";
     StepLoop loop = new StepLoop(table.kv, work, STEP_KEYS, STEP_BYTES);
     RowScan scan = new RowScan(table);
@@ -42,7 +43,8 @@ record KeySweep(RowStore table) {
             return leading;
           });
       deleted += done.size();
-      rest = done.isEmpty() ? null : KeyRange.of(KeyRange.only(done.getLast().key()).end(), all.end());
+      rest =
+          done.isEmpty() ? null : KeyRange.of(KeyRange.only(done.getLast().key()).end(), all.end());
     }
     loop.finished();
     return deleted;

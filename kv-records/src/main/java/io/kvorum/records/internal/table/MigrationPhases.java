@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import org.jspecify.annotations.Nullable;
-import io.kvorum.api.ReadOptions;
-import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.schema.Schema;
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.Transaction;
+import io.kvorum.records.Migration.Phase;
 import io.kvorum.records.SchemaException;
-import java.util.List;
-import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.WrongPhase;
-import io.kvorum.api.Transaction;
-import static java.util.Objects.requireNonNull;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.kvorum.records.Migration.Phase;
+import io.kvorum.records.internal.schema.Index;
+import io.kvorum.records.internal.schema.Schema;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The stored phase of a migration, and the steps that need no mapping. Thread-safe. */
 public record MigrationPhases(RowStore source, RowStore target) {
@@ -135,8 +134,10 @@ public record MigrationPhases(RowStore source, RowStore target) {
   /** See {@link Migration#rollBack}. Returns the number of keys that it has deleted. */
   public long rollBack() {
     MigrationState state = target.kv.transact(this::beginRollback);
-    if (state.phase() != Phase.ROLLING_BACK) { return 0; }
- long deleted = 0;
+    if (state.phase() != Phase.ROLLING_BACK) {
+      return 0;
+    }
+    long deleted = 0;
     // A deletion of the prefix could arrive late, after another call has filled the table again.
     for (KeyRange keys :
         List.of(
@@ -146,7 +147,7 @@ public record MigrationPhases(RowStore source, RowStore target) {
       deleted += new KeySweep(target).deleteInSteps(keys, tx -> stateIn(tx).equals(state));
     }
     var _ = advance(state, Phase.DECLARED);
- return deleted;
+    return deleted;
   }
 
   private MigrationState beginRollback(Transaction tx) {

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import org.jspecify.annotations.Nullable;
-import io.kvorum.records.internal.Description;
-import io.kvorum.records.internal.schema.Schema;
-import io.kvorum.api.KeyRange;
-import java.util.Map;
-import java.util.Arrays;
-import io.kvorum.records.SchemaException;
-import java.util.regex.Pattern;
-import io.kvorum.records.internal.MigrationState;
-import java.util.LinkedHashMap;
-import io.kvorum.api.Transaction;
-import io.kvorum.api.KeyValue;
-import java.util.Set;
 import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.Transaction;
 import io.kvorum.records.Migration.Phase;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.Description;
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.table.BackfillState.Mark;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Lets the name of a backfill follow the rows through a migration, and back. */
 final class MovedBackfills {
@@ -72,33 +73,36 @@ final class MovedBackfills {
 
   /** Refuses to give up a table on which a backfill has done a part of some lasting work. */
   static void checkEnded(Transaction tx, MigrationState migration, String table) {
-    stored(tx, table).forEach((name, state) -> {
-      if (!state.isComplete() && hasLastingWork(migration, table, state)) {
-        throw new SchemaException(
-            table,
-            "backfill \""
-                + name
-                + "\" is not complete, and the other table of the migration could not continue"
-                + " it. Finish it first; to give it up, call it with an action that does nothing");
-      }
-    });
+    stored(tx, table)
+        .forEach((name, state) -> {
+          if (!state.isComplete() && hasLastingWork(migration, table, state)) {
+            throw new SchemaException(
+                table,
+                "backfill \""
+                    + name
+                    + "\" is not complete, and the other table of the migration could not continue"
+                    + " it. Finish it first; to give it up, call it with an action that does nothing");
+          }
+        });
   }
 
   /** Moves the backfills of the table that is given up to the other one. */
   static void move(Transaction tx, MigrationState migration, String table) {
-    stored(tx, table).forEach((name, state) -> {
-      tx.delete(Description.backfillKey(table, name));
-      byte[] key = Description.backfillKey(migration.otherThan(table), name);
-      if (hasLastingWork(migration, table, state) && tx.get(key) == null) {
-        boolean isWhole =
-            table.equals(migration.from()) || state.marks().contains(Mark.SPARES_NEW_FIELDS);
-        tx.put(key, state.moved(isWhole).bytes());
-      }
-    });
+    stored(tx, table)
+        .forEach((name, state) -> {
+          tx.delete(Description.backfillKey(table, name));
+          byte[] key = Description.backfillKey(migration.otherThan(table), name);
+          if (hasLastingWork(migration, table, state) && tx.get(key) == null) {
+            boolean isWhole =
+                table.equals(migration.from()) || state.marks().contains(Mark.SPARES_NEW_FIELDS);
+            tx.put(key, state.moved(isWhole).bytes());
+          }
+        });
   }
 
   /* A rollback discards all the work of one that has only filled new fields, so it must run again. */
-  private static boolean hasLastingWork(MigrationState migration, String table, BackfillState state) {
+  private static boolean hasLastingWork(
+      MigrationState migration, String table, BackfillState state) {
     return (state.isComplete() || state.rows() > 0)
         && (table.equals(migration.from()) || !state.marks().equals(Set.of(Mark.SPARES_OLD_ROWS)));
   }

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import org.jspecify.annotations.Nullable;
 import io.kvorum.api.UnavailableException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.kvorum.records.internal.schema.Schema;
-import io.kvorum.records.SchemaException;
-import java.util.function.Function;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import io.kvorum.records.internal.MigrationState;
 import io.kvorum.api.internal.RetryLoop;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.schema.Schema;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
 /** Whether the stored phases of migrations let this instance use a table. Thread-safe. */
 public final class PhaseCheck {
   /** How long another instance may take from creating an old table to declaring its migration. */
@@ -72,7 +73,8 @@ public final class PhaseCheck {
         RetryLoop.start("kvorum-phase-" + table.name, table.kv, this::poll);
       }
       throw new UnavailableException(
-          "table \"" + table.name + "\" is not open to this release: " + refusal.getMessage(), refusal);
+          "table \"" + table.name + "\" is not open to this release: " + refusal.getMessage(),
+          refusal);
     }
   }
 

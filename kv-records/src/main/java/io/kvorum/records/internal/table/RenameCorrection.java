@@ -140,7 +140,7 @@ public final class RenameCorrection {
     Function<byte[], String> showRowKey = key -> showKey.apply(rows.primaryKey(key));
     RowScan scan = new RowScan(rows);
     List<MistakenField> typed = fields.stream().map(seen::withType).toList();
- boolean isSuspended = kv.transact(tx -> suspend(tx, seen));
+    boolean isSuspended = kv.transact(tx -> suspend(tx, seen));
     if (isSuspended
         && scan.check(
             "the check of the renamed fields of table \"" + table + "\"",
@@ -187,7 +187,8 @@ public final class RenameCorrection {
     } catch (IllegalArgumentException damaged) {
       return; // no version reads a value in it
     }
-    for (MistakenField field : typed) { if (field.hasValueIn(tree)) {
+    for (MistakenField field : typed) {
+      if (field.hasValueIn(tree)) {
         throw refusal(
             field,
             "row "

@@ -74,7 +74,8 @@ public record RowMapping<A, B>(
    */
   boolean addsUnmapped(byte[] key, A row, @Nullable A before) {
     Map<String, Object> tree = from.codec().tree(row);
-    List<List<String>> changed = differences(tree, before == null ? null : from.codec().tree(before));
+    List<List<String>> changed =
+        differences(tree, before == null ? null : from.codec().tree(before));
     return mapping(key, () -> differences(tree, treeOfBack(there.apply(row)))).stream()
         .anyMatch(path -> overlaps(path, changed));
   }

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.api.KeyRange;
-import io.kvorum.records.internal.WrongPhase;
-import io.kvorum.api.internal.text.CommandText;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvListing;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.ValuesByKey;
+import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
 import io.kvorum.records.internal.schema.Schema;
@@ -82,14 +82,13 @@ public final class RowStore {
       Schema schema,
       Function<byte[], String> showKey,
       Predicate<List<String>> declares,
-      MigrationLinks links) { this(kv, new SchemaGuard(kv, schema, declares, true), showKey, links);
+      MigrationLinks links) {
+    this(kv, new SchemaGuard(kv, schema, declares, true), showKey, links);
   }
 
   private RowStore(
-      ReplicatedKv kv,
-      SchemaGuard schema,
-      Function<byte[], String> showKey,
-      MigrationLinks links) { this.links = links;
+      ReplicatedKv kv, SchemaGuard schema, Function<byte[], String> showKey, MigrationLinks links) {
+    this.links = links;
     this.kv = kv;
     this.schema = schema;
     this.showKey = showKey;

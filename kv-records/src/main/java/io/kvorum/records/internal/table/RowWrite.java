@@ -54,7 +54,8 @@ public final class RowWrite {
     schema = table.schema.readToWrite(tx);
     migration = isTwin ? null : schema.checkHasAllRows().bindingMigration();
     stored = tx.get(key);
- table.links.noteWrite(); }
+    table.links.noteWrite();
+  }
 
   public boolean exists() {
     return stored != null;

@@ -115,7 +115,8 @@ public final class SchemaGuard {
 
   /**
    * Checks the schema in the state that a reader shows. Unlike a write, a read of rows goes on in a
-   * closed table, and may see a moment before the table existed, unless a migration has brought its rows from another table.
+   * closed table, and may see a moment before the table existed, unless a migration has brought its
+   * rows from another table.
    */
   Schema checkRead(RangeReader reader) {
     KeyValue entry = reader.entries(List.of(schemaKey)).get(0);
@@ -141,7 +142,9 @@ public final class SchemaGuard {
             name,
             "the table did not exist at the read timestamp; its rows were in table \""
                 + seen.incoming.from()
-                + "\""); } return seen.checkHasAllRows();
+                + "\"");
+      }
+      return seen.checkHasAllRows();
     } else if (!isPending && !schema.describe().isClosed()) {
       lastSeen = schema;
     }
@@ -201,7 +204,10 @@ public final class SchemaGuard {
       change(
           tx,
           schema ->
-              schema.row.removedButDeclared(List.of(), declares).forEach(field -> field.isRemoved = false));
+              schema
+                  .row
+                  .removedButDeclared(List.of(), declares)
+                  .forEach(field -> field.isRemoved = false));
     } else if (!tx.internals().isPending(schemaKey)) {
       revives = false;
     }

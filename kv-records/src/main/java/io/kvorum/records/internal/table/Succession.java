@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.api.internal.text.CommandText;
-import org.jspecify.annotations.Nullable;
-import java.util.HashSet;
-import io.kvorum.records.internal.schema.Schema;
-import io.kvorum.records.internal.MigrationState;
-import io.kvorum.records.SchemaException;
-import java.util.Set;
-import java.util.Collection;
-import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.records.Migration.Phase;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.WrongPhase;
+import io.kvorum.records.internal.schema.Schema;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fits what a table declares of its former tables to what the store has. Runs in the transaction
@@ -42,7 +42,9 @@ public record Succession(Transaction tx, Schema schema) {
               + " its rows and drop it "
               + CommandText.about("tables drop", schema.name)
               + "; otherwise choose another name");
-    } else if (state.equals(declared) && inNewStore != Phase.DECLARED && wasNeverUsed(source, old)) {
+    } else if (state.equals(declared)
+        && inNewStore != Phase.DECLARED
+        && wasNeverUsed(source, old)) {
       replace(source, declared.in(inNewStore));
     } else {
       schema.incoming = state;
@@ -82,7 +84,9 @@ public record Succession(Transaction tx, Schema schema) {
   private void mark(RowStore source, MigrationState state) {
     MigrationState earlier = source.schema.read(tx).incoming;
     Schema first =
-        earlier != null && earlier.phase() == Phase.READY ? Schema.ofTable(tx, earlier.from()) : null;
+        earlier != null && earlier.phase() == Phase.READY
+            ? Schema.ofTable(tx, earlier.from())
+            : null;
     source.schema.change(
         tx,
         old -> {

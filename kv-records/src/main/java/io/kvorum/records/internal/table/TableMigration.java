@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import io.kvorum.records.internal.schema.Index;
 import static java.util.Objects.requireNonNull;
-import io.kvorum.records.MigrationException;
+
+import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.Migration;
-import java.util.List;
+import io.kvorum.records.MigrationException;
 import io.kvorum.records.internal.MigrationState;
-import io.kvorum.api.KvException;
+import io.kvorum.records.internal.schema.Index;
 import java.util.ArrayList;
-import io.kvorum.api.Transaction;
+import java.util.List;
+
 /**
- * The calls of a migration. {@link MigrationPhases} stores its phase, and {@link TwinRows} keeps its
- * two tables current.
+ * The calls of a migration. {@link MigrationPhases} stores its phase, and {@link TwinRows} keeps
+ * its two tables current.
  */
 public final class TableMigration implements Migration {
   static final int MAX_PROBLEMS = 10_000;
@@ -101,7 +103,8 @@ public final class TableMigration implements Migration {
         page -> {
           for (List<byte[]> rest = ofNewRows.suspects(page, true); !rest.isEmpty(); ) {
             List<byte[]> waiting = rest;
-            int done = loop.commit((tx, step) -> discard(tx, step.admit(waiting, key -> key.length)));
+            int done =
+                loop.commit((tx, step) -> discard(tx, step.admit(waiting, key -> key.length)));
             rest = rest.subList(done, rest.size());
           }
         });
@@ -196,7 +199,8 @@ public final class TableMigration implements Migration {
           page -> {
             for (byte[] key : rows.suspects(page, recopies)) {
               String problem =
-                  kv.transact(tx -> phases.isCurrent(tx, state) ? rows.reconcile(tx, key, recopies) : null);
+                  kv.transact(
+                      tx -> phases.isCurrent(tx, state) ? rows.reconcile(tx, key, recopies) : null);
               if (problem != null && problems.size() < MAX_PROBLEMS) {
                 problems.add(problem);
               }

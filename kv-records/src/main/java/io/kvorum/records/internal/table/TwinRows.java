@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.CodecException;
@@ -15,7 +14,6 @@ import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.MigrationState;
 import io.kvorum.records.internal.ValuesByKey;
 import io.kvorum.records.internal.schema.Rewrite;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -33,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) no stored row is stale: each write changes the row's twin, or discards it if
  * its table is being emptied; (2) from the phase COPYING on, a new row has a twin, and a row keeps
- * its twin within one run, so one pass over the rows proves that all have one; (3) a write that fails leaves both
- * tables as they were.
+ * its twin within one run, so one pass over the rows proves that all have one; (3) a write that
+ * fails leaves both tables as they were.
  */
 public final class TwinRows<A, B> {
 
@@ -54,8 +52,6 @@ public final class TwinRows<A, B> {
     from = mapping.from();
     to = mapping.to();
   }
-
-  
 
   RowStore table() {
     return from.store();
@@ -86,7 +82,8 @@ public final class TwinRows<A, B> {
     try {
       twin = old == null ? null : twinOf(key, from.decode(key, old), tx::get);
     } catch (InvalidArgumentException | CodecException unfit) {
-      if (hasAllTwins) { throw unfit; // another version has given it a twin
+      if (hasAllTwins) {
+        throw unfit; // another version has given it a twin
       }
     }
     // A row that still waits for the copy may be a collision, which an edit must be able to mend.
@@ -96,7 +93,8 @@ public final class TwinRows<A, B> {
     if (next != null && hasTwin) {
       A changed = from.decode(key, next);
       row =
-          twin == null || !hasAllTwins ? mapping.map(key, changed)
+          twin == null || !hasAllTwins
+              ? mapping.map(key, changed)
               : mapping.map(key, changed, from.decode(key, requireNonNull(old)), twin.row());
     }
     BackfillTrace trace = BackfillTrace.of(state.to());
@@ -128,7 +126,9 @@ public final class TwinRows<A, B> {
     if (twins.stream().noneMatch(twin -> twin.valueLength() == MOVED.length())) {
       return false;
     }
-    twins.stream().filter(twin -> twin.valueLength() != MOVED.length()).forEach(twin -> tx.delete(twin.key()));
+    twins.stream()
+        .filter(twin -> twin.valueLength() != MOVED.length())
+        .forEach(twin -> tx.delete(twin.key()));
     return true;
   }
 
@@ -281,7 +281,8 @@ public final class TwinRows<A, B> {
       return false;
     }
     return mapping.isForward()
-        ? mapping.agrees(key, row, twin.row()) && (!isCopying || mapping.mapsTo(key, row, twin.row()))
+        ? mapping.agrees(key, row, twin.row())
+            && (!isCopying || mapping.mapsTo(key, row, twin.row()))
         : !isCopying || mapping.reversed().mapsTo(twin.key(), twin.row(), row);
   }
 

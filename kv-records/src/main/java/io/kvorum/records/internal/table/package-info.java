@@ -21,7 +21,8 @@
  *   value := 00 for null | 01, the sort key with each 00 as 00 FF, 00 01
  * }</pre>
  *
- * <p>A table that a migration has replaced has only its schema. Release 0.11 has left the empty object in the place of each row, with an expiry.
+ * <p>A table that a migration has replaced has only its schema. Release 0.11 has left the empty
+ * object in the place of each row, with an expiry.
  *
  * <p>A row has one entry in each index, with the row's expiry. If a path has "[]", the row has an
  * entry for each different value of its elements, and none if the collection is empty or null.
@@ -100,8 +101,8 @@
  *       verification then lists them, so a crash forgets none, and a repeated {@code start} copies
  *       the corrected rows.
  *   <li><b>A late call does no harm.</b> Each {@code start} stores a new run id, and each
- *       transaction of a call checks the state that the call has begun with. For that reason the new rows
- *       are removed in transactions, and not with {@code deletePrefix}.
+ *       transaction of a call checks the state that the call has begun with. For that reason the
+ *       new rows are removed in transactions, and not with {@code deletePrefix}.
  * </ul>
  */
 @NullMarked

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
-import io.kvorum.records.internal.schema.Binding;
-import io.kvorum.records.internal.schema.Floats;
-import java.util.Set;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.schema.Binding;
+import io.kvorum.records.internal.schema.Floats;
 import io.kvorum.records.internal.schema.Scalar;
 import io.kvorum.records.internal.schema.Shape;
 import java.time.DateTimeException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -226,7 +225,8 @@ final class RowConversion {
       try {
         if (field.type != null) {
           Object value = shape.valueOf(each, object);
-          shown.put(name, object.containsKey(each) ? shown(field, value) : fromStored(field, value));
+          shown.put(
+              name, object.containsKey(each) ? shown(field, value) : fromStored(field, value));
         }
       } catch (IllegalArgumentException | DateTimeException e) {
         throw new IllegalArgumentException("field " + name + ": " + e.getMessage(), e);

@@ -3,11 +3,9 @@ package io.kvorum.records.internal.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
-import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
@@ -171,11 +169,11 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
         .toList();
   }
 
-  
   private static Optional<Description.Backfill> backfill(Description table, KeyValue entry) {
     int prefix = Description.backfillKey(table.name(), "").length;
     String name = new String(entry.key(), UTF_8).substring(prefix);
-    return BackfillState.of(entry).map(state -> new Description.Backfill(name, state.rows(), state.isComplete()));
+    return BackfillState.of(entry)
+        .map(state -> new Description.Backfill(name, state.rows(), state.isComplete()));
   }
 
   private boolean wasWritten(byte[] key, Instant since) {
@@ -249,8 +247,6 @@ public record Schemas(ReplicatedKv kv, ReadOptions options) {
       String name, Reversal.History schemas, boolean overwrites, String... command) {
     return new Reversal(kv, name, schemas, overwrites, command);
   }
-
-  
 
   private Schema table(String name) {
     return schema(name, false)

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.tools;
 
-import io.kvorum.api.internal.text.CommandText;
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import java.util.Optional;
-import io.kvorum.records.internal.schema.Schema;
-import io.kvorum.records.internal.MigrationState;
-import io.kvorum.records.SchemaException;
 import io.kvorum.api.Transaction;
-import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.internal.text.CommandText;
+import io.kvorum.records.Migration.Phase;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.MigrationState;
+import io.kvorum.records.internal.schema.Schema;
 import io.kvorum.records.internal.table.MigrationPhases;
 import io.kvorum.records.internal.table.RowStore;
-import static java.util.Objects.requireNonNull;
-import io.kvorum.records.Migration.Phase;
+import java.util.Optional;
 
 /** Rolls the migration of a table back, or drops the table, without the application's classes. */
 public record TableRemoval(ReplicatedKv kv, String name) {
@@ -97,7 +98,10 @@ public record TableRemoval(ReplicatedKv kv, String name) {
   private static boolean isShared(Transaction tx, MigrationState state) {
     Schema source = Schema.ofTable(tx, state.from());
     Schema target = Schema.ofTable(tx, state.to());
-    return source != null && target != null && state.equals(source.outgoing) && state.equals(target.incoming);
+    return source != null
+        && target != null
+        && state.equals(source.outgoing)
+        && state.equals(target.incoming);
   }
 
   private MigrationPhases phases(Transaction tx, MigrationState state) {
