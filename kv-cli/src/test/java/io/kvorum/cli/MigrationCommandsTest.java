@@ -130,7 +130,7 @@ final class MigrationCommandsTest extends OneNodeFixture {
     long ready = kv.readTimestamp();
     tables.migration.complete();
     String undo = "undo --yes --prefix=c- --timestamp=" + ready;
-    assertThat(output(0, undo)).contains("Nothing was changed");
+    assertThat(output(2, undo)).contains("the phase of its migration has changed", "--overwrite");
 
     run(0, undo + " --overwrite");
 
