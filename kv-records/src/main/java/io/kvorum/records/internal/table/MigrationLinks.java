@@ -2,6 +2,7 @@
 package io.kvorum.records.internal.table;
 
 import io.kvorum.records.internal.schema.Schema;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,7 +51,7 @@ public final class MigrationLinks {
 
   /** Waits for the expected tables, and throws as their calls do. */
   public void awaitExpected() {
-    for (Runnable awaitOpen : expected) {
+    for (Runnable awaitOpen : List.copyOf(expected)) {
       awaitOpen.run();
       expected.remove(awaitOpen);
     }
