@@ -193,16 +193,17 @@ class SchemaTest {
     assertThat(second.get("a").tiers()).isEqualTo(renamed);
   }
 
-  @Test
-  void aDefaultInTheSpellingOfJava17IsTheDefault() {
-    record Old(String id, float weight) {}
-    record Mistaken(String id, float weight, float mass) {}
-    record Corrected(String id, float mass) {}
     record Filled(String id, float weight, float mass) {
       Filled {
         mass = mass == 1e11f ? weight : mass;
       }
     }
+
+  @Test
+  void aDefaultInTheSpellingOfJava17IsTheDefault() {
+    record Old(String id, float weight) {}
+    record Mistaken(String id, float weight, float mass) {}
+    record Corrected(String id, float mass) {}
     Runnable store =
         () -> {
           kv.deletePrefix(new byte[0]);
@@ -224,15 +225,16 @@ class SchemaTest {
         .isOne();
   }
 
-  @Test
-  void theRefusalOfAnIndexOnAFilledGapNamesItsCause() {
-    record Bare(String id) {}
     record Shared(String id, String slug, UUID code) {
       Shared {
         slug = slug == null ? id : slug;
         code = code == null ? UUID.randomUUID() : code;
       }
     }
+
+  @Test
+  void theRefusalOfAnIndexOnAFilledGapNamesItsCause() {
+    record Bare(String id) {}
     table(Bare.class).open(kv).insert(new Bare("a"));
 
     assertThatThrownBy(() ->

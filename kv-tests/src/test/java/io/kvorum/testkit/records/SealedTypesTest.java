@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /** Sealed interfaces, currencies and URIs as fields and payloads, over several versions. */
 @KvorumTest
+@SuppressWarnings("SameNameButDifferent") // the versions of one type
 class SealedTypesTest {
 
   interface V1 {
