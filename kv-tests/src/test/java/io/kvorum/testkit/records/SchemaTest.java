@@ -193,11 +193,11 @@ class SchemaTest {
     assertThat(second.get("a").tiers()).isEqualTo(renamed);
   }
 
-    record Filled(String id, float weight, float mass) {
-      Filled {
-        mass = mass == 1e11f ? weight : mass;
-      }
+  record Filled(String id, float weight, float mass) {
+    Filled {
+      mass = mass == 1e11f ? weight : mass;
     }
+  }
 
   @Test
   void aDefaultInTheSpellingOfJava17IsTheDefault() {
@@ -225,12 +225,12 @@ class SchemaTest {
         .isOne();
   }
 
-    record Shared(String id, String slug, UUID code) {
-      Shared {
-        slug = slug == null ? id : slug;
-        code = code == null ? UUID.randomUUID() : code;
-      }
+  record Shared(String id, String slug, UUID code) {
+    Shared {
+      slug = slug == null ? id : slug;
+      code = code == null ? UUID.randomUUID() : code;
     }
+  }
 
   @Test
   void theRefusalOfAnIndexOnAFilledGapNamesItsCause() {
