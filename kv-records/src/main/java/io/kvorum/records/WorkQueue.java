@@ -803,7 +803,8 @@ public final class WorkQueue<J> {
 
     private WorkQueue<J> register(QueueStore store, Transaction tx) {
       // An enqueue needs no schema, so it goes on after all keys were deleted.
-      Schema schema = Schema.readOrCreate(store.kv, tx, name, "queue", () -> QueueStore.isInUse(tx, name));
+      Schema schema =
+          Schema.readOrCreate(store.kv, tx, name, "queue", () -> QueueStore.isInUse(tx, name));
       Binding binding = binder.bind(schema.row);
       schema.fix(
           "order",
