@@ -234,6 +234,18 @@ final class OwnersTest {
   }
 
   @Test
+  void aSequenceThatAnEarlierReleaseHasStoredBesideATablesRowsGoesOn() {
+    Table.builder("orders", Order.class, "id", Long.class).open(kv).insert(new Order(1));
+    kv.put(bytes("orders/id"), Codec.int64().encode(7L));
+
+    assertThat(kv.sequence("orders/id", 1).next()).isEqualTo(8);
+    for (String own : List.of("orders/schema", "orders/row/0000000000000000001")) {
+      assertThat(kv.exists(bytes(own))).isTrue();
+      assertRefused(kv.counter(own)::reset, "the table \"orders\"");
+    }
+  }
+
+  @Test
   void anEmptyMapGivesWayAndItsProcessLearnsOfIt() {
     KvMap<String, String> mail = map("mail/");
     mail.put("ann", "");

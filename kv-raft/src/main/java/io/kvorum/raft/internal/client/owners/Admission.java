@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>An owner without keys is in nobody's way.
- *   <li>Nothing lies within a table, a queue or a prefix of Kvorum.
+ *   <li>Nothing new lies within a table, a queue or a prefix of Kvorum.
  *   <li>Nothing new lies within a map, and no new map lies around another owner.
- *   <li>Owners that both were stored before they entered go on, although they overlap.
+ *   <li>Owners that both were stored before they entered go on, although they overlap. Within a
+ *       table or queue, that holds only for a counter or sequence whose key cannot be the table's.
  *   <li>The components of a record stay at their places.
  * </ol>
  *
@@ -79,8 +80,7 @@ record Admission(OwnerEntry asker, StoredKeys keys, @Nullable StoredOwners regis
 
   /* Returns whether it goes on within another owner. */
   private boolean checkOuter(boolean hasKeys, List<OwnerEntry> empty) {
-    checkNotInTable();
-    boolean overlaps = false;
+    boolean overlaps = checkTable(hasKeys);
     for (OwnerEntry outer : registered(asker.name()).filter(this::isStrangerAround).toList()) {
       if (hasKeys && outer.isInherited()) {
         overlaps = true;
@@ -97,12 +97,14 @@ record Admission(OwnerEntry asker, StoredKeys keys, @Nullable StoredOwners regis
     return !isOfSameKeys(holder) && !holder.hasOneKey() && !holder.sharesWith(asker);
   }
 
-  private void checkNotInTable() {
+  /* Returns whether it goes on within a table or queue. */
+  private boolean checkTable(boolean hasKeys) {
     Optional<OwnerEntry> fixed =
         asker.isTableOrQueue() ? Optional.empty() : keys.holding(asker.name());
-    if (fixed.isPresent()) {
+    if (fixed.isPresent() && !(hasKeys && StoredKeys.liesBeside(asker, fixed.get()))) {
       throw overlap(fixed.get(), asker);
     }
+    return fixed.isPresent();
   }
 
   /* Returns whether it goes on around another owner. */
@@ -136,7 +138,7 @@ record Admission(OwnerEntry asker, StoredKeys keys, @Nullable StoredOwners regis
   /** Refuses to remove all keys of a map while some of them are another owner's. */
   void checkRemovable() {
     if (asker.kind() != Kind.OVERLAPPING) {
-      checkNotInTable();
+      var _ = checkTable(false);
     }
     Optional<OwnerEntry> inner =
         StoredKeys.kvorumWithin(asker.keys())

@@ -65,6 +65,18 @@ record StoredKeys(ReplicatedKv kv, ReadOptions options) {
         });
   }
 
+  /**
+   * Whether a counter or sequence within a table or queue has a key that cannot be that one's. All
+   * of its keys but the schema have a second slash.
+   */
+  static boolean liesBeside(OwnerEntry inner, OwnerEntry table) {
+    String rest = inner.owner().name().substring(table.owner().name().length());
+    return inner.hasOneKey()
+        && table.isTableOrQueue()
+        && !rest.equals("schema")
+        && !rest.contains("/");
+  }
+
   private Optional<OwnerEntry> tableAt(String prefix) {
     return kv.getAll(List.of((prefix + "schema").getBytes(ISO_8859_1)), options).stream()
         .filter(schema -> !schema.isLarge())
