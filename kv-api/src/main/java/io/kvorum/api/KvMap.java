@@ -454,7 +454,7 @@ public final class KvMap<K, V> {
    * beginning of a table's name, such as "user", the call first reads all keys.
    *
    * @throws InvalidArgumentException if another map, a table, a queue, a counter, a sequence or a
-   *     prefix of Kvorum lies within the prefix. A map of {@link Codec#int64} values resets its
+   *     prefix of Kvorum lies within the prefix. A map from text to {@link Codec#int64} resets its
    *     counters instead. {@link KvListing#removeAll} of a whole map without a filter is refused
    *     likewise
    */

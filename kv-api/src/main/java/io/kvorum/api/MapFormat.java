@@ -6,6 +6,7 @@ import static io.kvorum.api.internal.time.Timestamps.LOGICAL_BITS;
 import io.kvorum.api.internal.KeyOwner;
 import io.kvorum.api.internal.KeyOwner.Kind;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.codec.DecimalCodec;
 import io.kvorum.api.internal.codec.Digest;
 import io.kvorum.api.internal.codec.KeyFormat;
 import io.kvorum.api.internal.codec.OrderedCodec;
@@ -66,10 +67,18 @@ final class MapFormat<K, V> {
     if (!isOverlapping && AdaptedCodec.baseOf(values) instanceof RecordCodec<?> records) {
       records.addPlaces("value", places);
     }
-    Kind apart = AdaptedCodec.baseOf(values).equals(Codec.int64()) ? Kind.NUMBERS : Kind.MAP;
+    Kind apart = mayListCounters() ? Kind.NUMBERS : Kind.MAP;
     String name = Codec.utf8().decode(keys.prefix());
     KeyOwner owner = new KeyOwner(isOverlapping ? Kind.OVERLAPPING : apart, name, places);
     return new MapFormat<>(keys.prefix(), keys.codec(), values, Ownership.of(kv, owner));
+  }
+
+  /* The name of a counter is a text of any length, so it is no number and no record. */
+  private boolean mayListCounters() {
+    Codec<?> names = AdaptedCodec.baseOf(keys.codec());
+    return AdaptedCodec.baseOf(values).equals(Codec.int64())
+        && !(names instanceof RecordCodec<?> || names instanceof DecimalCodec)
+        && !(names instanceof OrderedCodec<?> ordered && ordered.length() >= 0);
   }
 
   private static byte[] encodePrefix(String prefix) {

@@ -575,7 +575,7 @@ public interface ReplicatedKv {
    * map, table, queue, counter or sequence may lie around or within its prefix, as long as it has
    * keys. A map that would break this rule throws {@link InvalidArgumentException} from its writes,
    * removals and listings. Maps with equal prefixes are one map. Counters and sequences may lie
-   * within a map whose values are {@link Codec#int64}, and are then its entries.
+   * within a map from text to {@link Codec#int64}, and are then its entries.
    *
    * @param prefix the beginning of all keys of the map, such as "users/"; end it with a separator
    */

@@ -213,6 +213,16 @@ final class OwnersTest {
   }
 
   @Test
+  void aMapOfNumbersWhoseKeysAreNoNamesHasNoCounters() {
+    kv.counter("accounts/opened").increment();
+
+    assertRefused(kv.map("accounts/", Codec.int64(), Codec.int64())::clear, "the counter");
+    assertRefused(
+        kv.map("accounts/", Codec.ofRecord(Order.class), Codec.int64())::size, "the counter");
+    assertThat(kv.counter("accounts/opened").get()).isOne();
+  }
+
+  @Test
   void tablesAndQueuesAreKnownByTheirKeys() {
     inAnotherProcess(other -> {
       Table.builder("orders", Order.class, "id", Long.class).open(other).insert(new Order(1));
