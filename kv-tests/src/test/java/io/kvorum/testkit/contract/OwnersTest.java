@@ -377,6 +377,20 @@ final class OwnersTest {
   }
 
   @Test
+  void belowItsLevelAClearSparesTheMapsOfItsOwnProcess(@TempDir Path dir) {
+    try (KvNode node = KvNode.builder().dataDir(dir).holdFeatureLevel(5).start()) {
+      kv = node.kv();
+      map("mail/").put("ann", "");
+      map("mail/bounces/").put("ann", "kept");
+      assertRefused(map("mail/")::clear, "\"mail/bounces/\"");
+      assertRefused(kv.overlappingMap("mail/", TEXT, TEXT)::clear, "\"mail/bounces/\"");
+
+      map("mail/bounces/").clear();
+      map("mail/").clear();
+    }
+  }
+
+  @Test
   @Tag("slow")
   void aMapForEachOfThousandsOfTenants() {
     IntStream.range(0, 3_000)

@@ -135,8 +135,12 @@ record Admission(OwnerEntry asker, StoredKeys keys, @Nullable StoredOwners regis
     return false;
   }
 
-  /** Refuses to remove all keys of a map while some of them are another owner's. */
-  void checkRemovable() {
+  /**
+   * Refuses to remove all keys of a map while some of them are another owner's.
+   *
+   * @param unregistered further owners, anywhere in the store
+   */
+  void checkRemovable(Stream<OwnerEntry> unregistered) {
     if (asker.kind() != Kind.OVERLAPPING) {
       var _ = checkTable(false);
     }
@@ -144,7 +148,7 @@ record Admission(OwnerEntry asker, StoredKeys keys, @Nullable StoredOwners regis
         StoredKeys.kvorumWithin(asker.keys())
             .findFirst()
             .or(() ->
-                within()
+                Stream.concat(within(), unregistered.filter(this::isInner))
                     .filter(one -> asker.kind() != Kind.NUMBERS || one.kind() != Kind.COUNTER)
                     .filter(keys::hasKeys)
                     .findFirst())

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,6 +91,13 @@ public final class OwnerRegister {
 
     boolean admits(KeyOwner owner, Use use) {
       return entered.has(owner, use) || readers.has(owner, use);
+    }
+
+    /** Below the level of the register, only this process knows of the owners that it uses. */
+    Stream<KeyOwner> unregistered() {
+      return level < Request.OWNERS_LEVEL
+          ? Stream.concat(entered.uses().keySet().stream(), readers.uses().keySet().stream())
+          : Stream.empty();
     }
   }
 
@@ -168,7 +176,7 @@ public final class OwnerRegister {
     StoredOwners register = stored(deadline);
     var _ = register.confirm(deadline);
     new Admission(new OwnerEntry(map), new StoredKeys(kv, ReadOptions.linearizable()), register)
-        .checkRemovable();
+        .checkRemovable(epoch.unregistered().map(OwnerEntry::new));
   }
 
   StoredOwners stored(Deadline deadline) {
