@@ -54,7 +54,9 @@ record Ownership(@Nullable KeyOwner owner, @Nullable Owners owners) {
       return call.apply(kv);
     }
     ReplicatedKv timed = kv.withOneDeadline();
-    return StoreInternals.of(timed).owners().admitAsync(waiting, use, () -> call.apply(timed));
+    ReadOptions options = ReadOnlyKv.optionsOf(kv, DefaultRead.OPTIONS);
+    Owners register = StoreInternals.of(timed).owners();
+    return register.admitAsync(waiting, use, options, () -> call.apply(timed));
   }
 
   /** See {@link Owners#checkRemovable}. */

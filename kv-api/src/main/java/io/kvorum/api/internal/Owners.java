@@ -37,7 +37,7 @@ public interface Owners {
 
   /** Makes an asynchronous call after {@link #admit}, and does not wait for either. */
   <T extends @Nullable Object> CompletableFuture<T> admitAsync(
-      KeyOwner owner, Use use, Supplier<CompletableFuture<T>> call);
+      KeyOwner owner, Use use, ReadOptions options, Supplier<CompletableFuture<T>> call);
 
   /**
    * To be called before all keys of a map are removed. Always reads the store.

@@ -392,6 +392,22 @@ final class OwnersTest {
 
   @Test
   @Tag("slow")
+  void anAsynchronousReadOfAStaleViewNeedsNoMajority() {
+    try (ThrowawayGroup two = ThrowawayGroup.start(2, node -> {})) {
+      KvNode follower = two.cluster().awaitFollower();
+      kv = follower.kv();
+      kv.put(bytes("paid/1"), Codec.ofRecord(Paid.class).encode(new Paid("ann", "bob")));
+      assertThat(kv.exists(bytes("paid/1"))).isTrue();
+      two.cluster().stop(two.cluster().awaitLeader().id());
+
+      KvMap<String, Paid> view =
+          records("paid/", Paid.class).with(ReadOptions.stale(Duration.ofHours(1)));
+      assertThat(view.getAsync("1").join()).isEqualTo(new Paid("ann", "bob"));
+    }
+  }
+
+  @Test
+  @Tag("slow")
   void aMapForEachOfThousandsOfTenants() {
     IntStream.range(0, 3_000)
         .mapToObj(tenant -> map("cart/" + tenant + "/").putAsync("tea", ""))

@@ -9,7 +9,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.KeyOwner;
 import io.kvorum.api.internal.Owners;
 import io.kvorum.api.internal.call.AsyncCall;
-import io.kvorum.api.internal.call.DefaultRead;
 import io.kvorum.raft.internal.client.txn.CarriedBodies;
 import io.kvorum.raft.internal.client.txn.StoreReads;
 import io.kvorum.raft.internal.net.protocol.ReadKind;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 record OwnerCalls(KvClient client, Router router) implements Owners {
 
   /** Asynchronous calls that wait for the same admission share it, and so need one thread. */
-  record Asked(KeyOwner owner, Use use) {}
+  record Asked(KeyOwner owner, Use use, ReadOptions options) {}
 
   @Override
   public boolean isAdmitted(KeyOwner owner, Use use) {
@@ -48,16 +47,16 @@ record OwnerCalls(KvClient client, Router router) implements Owners {
 
   @Override
   public <T extends @Nullable Object> CompletableFuture<T> admitAsync(
-      KeyOwner owner, Use use, Supplier<CompletableFuture<T>> call) {
+      KeyOwner owner, Use use, ReadOptions options, Supplier<CompletableFuture<T>> call) {
     if (StoreReads.isInBody(router.storeId())) { // the call must begin in this thread
-      admit(owner, use, DefaultRead.OPTIONS);
+      admit(owner, use, options);
       return call.get();
     }
     long nanos = client.deadline().remainingNanos();
     CompletableFuture<T> answer =
         router
             .scheduler()
-            .orTimeout(shared(new Asked(owner, use)), nanos, NANOSECONDS)
+            .orTimeout(shared(new Asked(owner, use, options)), nanos, NANOSECONDS)
             .exceptionallyCompose(error -> CompletableFuture.failedFuture(forCaller(error)))
             .thenCompose(admitted -> AsyncCall.answerOf(call.get()));
     return router.threads().handOver(answer, CarriedBodies.ofThisThread());
@@ -71,7 +70,7 @@ record OwnerCalls(KvClient client, Router router) implements Owners {
                 asked,
                 first ->
                     CompletableFuture.runAsync(
-                        () -> admit(asked.owner(), asked.use(), DefaultRead.OPTIONS),
+                        () -> admit(asked.owner(), asked.use(), asked.options()),
                         router.threads().background()));
     return admission
         .whenComplete((done, error) -> router.admissions().remove(asked, admission))
