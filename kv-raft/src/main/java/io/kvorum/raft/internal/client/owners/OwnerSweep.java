@@ -34,6 +34,7 @@ public record OwnerSweep(OwnerRegister register, ReplicatedKv kv, Scheduler sche
     long noticed = LogTime.ofMillis(stored.group().millis() - notice.toMillis());
     stored
         .within(new byte[0])
+        .filter(entry -> entry.changedAt() <= seen) // a newer one would fail its whole page
         .gather(Gatherers.windowFixed(OwnerRecords.PAGE))
         .forEach(page -> sweep(page, seen, noticed));
   }
