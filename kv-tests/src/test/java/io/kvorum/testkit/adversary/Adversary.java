@@ -125,16 +125,19 @@ final class Adversary implements Network.Rules, AutoCloseable {
     if (!message.isAnswer()) {
       Kind kind = Kind.of(message);
       Site.handles(kind);
+      if (now != null && now.stalls(message.from(), message.to())) {
+        stirredNanos.put(message.to(), System.nanoTime());
+      }
       if (now != null && happens(message.to(), Verb.GETS, kind)) {
         holds.begin(message.to(), now.headStartMillis(), null).await();
       }
     }
   }
 
-  private boolean happens(String node, Verb verb, @Nullable Kind kind) {
+  private boolean happens(String node, Verb verb, Kind kind) {
     if (kind == Kind.CALL || kind == Kind.HEARTBEAT) {
       return false;
-    } else if (kind != null && kind.isRare()) {
+    } else if (kind.isRare()) {
       stirredNanos.put(node, System.nanoTime());
     }
     boolean releases = holds.happens(node, new Event(verb, kind));
@@ -157,7 +160,7 @@ final class Adversary implements Network.Rules, AutoCloseable {
     Delay delay = now.ofThread(site, node, node != null && isRestless(node));
     if (delay != null) {
       trace.pause(thread + " pauses at " + site.name());
-      boolean _ = node != null && happens(node, Verb.PAUSES, null);
+      boolean _ = node != null && happens(node, Verb.PAUSES, site.kind());
       holds.begin(Objects.requireNonNullElse(node, thread), delay.millis(), delay.end()).await();
       trace.note(thread + " goes on from " + site.name());
     }

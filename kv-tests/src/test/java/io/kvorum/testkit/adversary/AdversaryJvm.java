@@ -27,7 +27,7 @@ final class AdversaryJvm {
   record Run(int exitCode, String output) {}
 
   /* For the last round, with the waits that bound it. */
-  private static final Duration OVERTIME = Duration.ofMinutes(10);
+  private static final Duration OVERTIME = Duration.ofMinutes(6);
 
   private AdversaryJvm() {}
 

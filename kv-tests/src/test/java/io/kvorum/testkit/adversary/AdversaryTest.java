@@ -2,6 +2,7 @@
 package io.kvorum.testkit.adversary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.adversary.AdversaryJvm.Run;
@@ -34,6 +35,7 @@ final class AdversaryTest {
 
     Run run = AdversaryJvm.run(folder, Seeds.of(AdversaryTest.class), time);
 
+    assumeTrue(run.exitCode() != Rounds.STARVED, run.output());
     assertThat(run.exitCode()).as(run.output()).isZero();
     assertThat(run.output()).as("what it has covered").contains("pauses=", "elections=", "puts=");
   }
@@ -60,7 +62,7 @@ final class AdversaryTest {
       Duration left = Duration.ofNanos(end - System.nanoTime());
       run = AdversaryJvm.run(Files.createTempDirectory(folder, "run"), seed, left, plant);
       seed += 1_000;
-    } while (run.exitCode() == 1 && !run.output().contains(found) && System.nanoTime() - end < 0);
+    } while (run.exitCode() != 0 && !run.output().contains(found) && System.nanoTime() - end < 0);
 
     assertThat(run.output()).contains(found);
   }

@@ -52,7 +52,7 @@ final class Episode {
           new Event(Verb.ASKS, Kind.PRE_VOTE),
           new Event(Verb.ASKS, Kind.VOTE),
           new Event(Verb.ASKS, Kind.APPEND),
-          Event.PAUSE);
+          new Event(Verb.PAUSES, Kind.APPEND));
 
   /* A thread waits until its node has moved on without it. */
   private static final List<Event> CHANGES =
@@ -62,7 +62,8 @@ final class Episode {
           new Event(Verb.ASKS, Kind.APPEND),
           new Event(Verb.ANSWERS, Kind.VOTE),
           new Event(Verb.ANSWERS, Kind.APPEND),
-          Event.PAUSE);
+          new Event(Verb.PAUSES, Kind.VOTE),
+          new Event(Verb.PAUSES, Kind.VOTE));
 
   private final long number;
   private final long salt;
@@ -73,6 +74,7 @@ final class Episode {
   private final double slowAppends;
   private final double losses;
   private final double sites;
+  private final boolean isFocused;
   private final Map<Site, Integer> pauses = new ConcurrentHashMap<>();
 
   /**
@@ -98,11 +100,16 @@ final class Episode {
     this.slowVotes = oneOf(List.of(0.0, 0.2, 0.4, 0.6));
     this.slowAppends = oneOf(List.of(0.0, 0.0, 0.1, 0.5));
     this.losses = oneOf(List.of(0.0, 0.0, 0.0, 0.05));
-    this.sites = oneOf(List.of(0.0, 0.02, 0.04, 0.06));
+    this.isFocused = chance(0.6);
+    this.sites = oneOf(isFocused ? List.of(0.15, 0.3) : List.of(0.0, 0.02, 0.04, 0.06));
   }
 
   long remainingMillis() {
     return Math.max(0, TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime()));
+  }
+
+  boolean stalls(String from, String to) {
+    return stalled.contains(from + ">" + to);
   }
 
   /** Whether a request is lost, with its stream. */
@@ -112,7 +119,7 @@ final class Episode {
 
   /** Null if the message goes on at once. */
   @Nullable Delay ofMessage(String from, String to, Kind kind) {
-    if (stalled.contains(from + ">" + to)) {
+    if (stalls(from, to)) {
       return kind == Kind.CALL || kind == Kind.HEARTBEAT || chance(0.2)
           ? new Delay(remainingMillis(), null)
           : new Delay(chance(0.2) ? LONGEST_MILLIS : remainingMillis(), oneOf(MEETINGS));
@@ -123,10 +130,12 @@ final class Episode {
 
   /**
    * Whether threads may pause at a site. Most sites lie on the path of each write, so the rare ones
-   * are chosen more often.
+   * are chosen more often. A race needs pauses at two sites and few between them, so a focused
+   * episode chooses many sites, and only in Raft's own code.
    */
   boolean hasChosen(Site site) {
-    double share = site.passes() < RARE_PASSES * number ? 4 * sites : sites;
+    boolean isRare = site.passes() < RARE_PASSES * number;
+    double share = isFocused ? (site.isInRaft() ? sites : 0) : (isRare ? 4 * sites : sites);
     return share > 0 && new SplittableRandom(salt + site.name().hashCode()).nextDouble() < share;
   }
 
@@ -134,7 +143,8 @@ final class Episode {
    * Null if a thread at a chosen site goes on at once.
    *
    * @param node null for a thread that all nodes share
-   * @param isRestless whether the node has just had a part in an election or a copy
+   * @param isRestless whether the node has just had a part in an election or a copy, or a late
+   *     message
    */
   @Nullable Delay ofThread(Site site, @Nullable String node, boolean isRestless) {
     if (!chance(isRestless ? 0.6 : 0.02)
@@ -182,12 +192,13 @@ final class Episode {
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "%d ms: stalled %s, slow votes %.1f, slow appends %.1f, losses %.2f, sites %.2f",
+        "%d ms: stalled %s, slow votes %.1f, slow appends %.1f, losses %.2f, sites %.2f%s",
         remainingMillis(),
         stalled,
         slowVotes,
         slowAppends,
         losses,
-        sites);
+        sites,
+        isFocused ? " in Raft" : "");
   }
 }

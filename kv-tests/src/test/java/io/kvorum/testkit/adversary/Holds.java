@@ -22,16 +22,11 @@ final class Holds {
     GETS,
     /** It sends an answer. */
     ANSWERS,
-    /** One of its threads pauses. */
+    /** A thread pauses while it handles a request. */
     PAUSES
   }
 
-  /**
-   * @param kind null for a pause
-   */
-  record Event(Verb verb, @Nullable Kind kind) {
-    static final Event PAUSE = new Event(Verb.PAUSES, null);
-  }
+  record Event(Verb verb, Kind kind) {}
 
   /** One message or thread. */
   static final class Hold {

@@ -38,6 +38,8 @@ public final class PausePoints implements ClassFileTransformer {
 
   private static final Pattern CLASSES =
       Pattern.compile("org/apache/ratis/(server|grpc)/.*|io/kvorum/(raft|fsm)/.*");
+  private static final Pattern RAFT =
+      Pattern.compile("org/apache/ratis/server/impl/|io/kvorum/raft/internal/ratis/");
   private static final Pattern BLOCKERS =
       Pattern.compile(
           "java/util/concurrent/(locks/.*|.*(Future|Stage|Queue|Latch|Semaphore|Service))"
@@ -73,7 +75,7 @@ public final class PausePoints implements ClassFileTransformer {
       return null;
     }
     try {
-      return rewrite(files.parse(bytes), name.substring(name.lastIndexOf('/') + 1));
+      return rewrite(files.parse(bytes), name);
     } catch (RuntimeException | Error e) { // the JVM would load the class as it is, in silence
       e.printStackTrace();
       Runtime.getRuntime().halt(2);
@@ -190,7 +192,8 @@ public final class PausePoints implements ClassFileTransformer {
   }
 
   private static void pass(CodeBuilder code, String place) {
-    code.loadConstant(Site.register(place))
+    String name = place.substring(place.lastIndexOf('/') + 1);
+    code.loadConstant(Site.register(name, RAFT.matcher(place).lookingAt()))
         .invokestatic(SITE, "pass", MethodTypeDesc.of(CD_void, CD_int));
   }
 }

@@ -24,8 +24,11 @@ import java.util.function.BooleanSupplier;
  */
 final class Round {
 
+  /** On a crowded host an answer takes longer than the short timeouts, so Raft elects nobody. */
+  @SuppressWarnings("serial")
+  static final class StarvedException extends RuntimeException {}
+
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final int CROWDED_SLOWDOWN = 4;
   private static final Duration POLL = Duration.ofMillis(10);
   private static final AtomicLong EPISODES = new AtomicLong();
 
@@ -119,14 +122,15 @@ final class Round {
     return byPosition.size() == 1;
   }
 
-  /* Starved nodes elect nobody within their short timeouts, so a crowded host has more time. */
   private void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long began = System.nanoTime();
-    for (int slowdown = 1; isSound() && !condition.getAsBoolean(); Thread.sleep(POLL)) {
-      slowdown = isHostCrowded() ? CROWDED_SLOWDOWN : slowdown;
-      Duration waited = Duration.ofNanos(System.nanoTime() - began);
-      if (waited.compareTo(PATIENCE.multipliedBy(slowdown)) > 0) {
-        trace.violation("STUCK: " + waited.toSeconds() + " s without " + what + ": " + states());
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    for (boolean isCrowded = false; isSound() && !condition.getAsBoolean(); Thread.sleep(POLL)) {
+      isCrowded |= isHostCrowded();
+      if (System.nanoTime() - end > 0) {
+        if (isCrowded) {
+          throw new StarvedException();
+        }
+        trace.violation("STUCK: " + PATIENCE.toSeconds() + " s without " + what + ": " + states());
       }
     }
   }

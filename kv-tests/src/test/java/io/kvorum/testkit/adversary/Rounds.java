@@ -18,6 +18,9 @@ import java.util.TreeMap;
  */
 final class Rounds {
 
+  /** The exit code after a round that has not had the processors to go on. */
+  static final int STARVED = 3;
+
   private static final Duration LONGEST = Duration.ofSeconds(20);
 
   private Rounds() {}
@@ -35,6 +38,9 @@ final class Rounds {
       Trace trace = Trace.begin();
       try {
         new Round(shape, random, nodes, trace).play(LONGEST);
+      } catch (Round.StarvedException e) {
+        System.out.println("seed " + seed + " has no verdict: the host is too crowded");
+        Runtime.getRuntime().halt(STARVED);
       } catch (RuntimeException e) {
         trace.failure("ROUND: it has failed", e);
       }

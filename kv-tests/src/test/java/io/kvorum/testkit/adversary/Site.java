@@ -20,16 +20,20 @@ public final class Site {
   private static volatile Consumer<Site> visitor = _ -> {};
 
   private final String name;
+  private final Kind kind;
+  private final boolean isInRaft;
   private long passes; // without a lock: an estimate will do
 
-  private Site(String place, Kind kind) {
+  private Site(String place, Kind kind, boolean isInRaft) {
+    this.kind = kind;
+    this.isInRaft = isInRaft;
     this.name = kind == Kind.CALL ? place : place + " with a " + kind;
   }
 
   /** Adds a place, and returns its number. */
-  static synchronized int register(String place) {
+  static synchronized int register(String place, boolean isInRaft) {
     Map<Kind, Site> sites = new EnumMap<>(Kind.class);
-    List.of(Kind.values()).forEach(kind -> sites.put(kind, new Site(place, kind)));
+    List.of(Kind.values()).forEach(kind -> sites.put(kind, new Site(place, kind, isInRaft)));
     ALL.add(sites);
     return ALL.size() - 1;
   }
@@ -61,6 +65,16 @@ public final class Site {
 
   String name() {
     return name;
+  }
+
+  /** Of the request that its threads handle. */
+  Kind kind() {
+    return kind;
+  }
+
+  /** Whether it lies in the code that changes roles, terms and votes. */
+  boolean isInRaft() {
+    return isInRaft;
   }
 
   /** How often threads have passed it in this JVM. */
