@@ -430,6 +430,18 @@ class MigrationReplayTest {
   }
 
   @Test
+  void aStoreThatHasOnlyDeclaredTheMigrationCanGiveUpTheOldRows() {
+    withRows(1);
+    Table.Builder<Long, Priced> last = priced().replaces("orders");
+    assertRefused(() -> last.open(kv), "is declared", "tables drop orders");
+    new TableRemoval(kv, "orders").drop();
+
+    last.open(kv).insert(new Priced(2, "2@", 1, "NOK"));
+    assertThat(rows(last.open(kv))).map(Priced::id).containsExactly(2L);
+    assertRefused(() -> app(kv, "EUR").orders.insert(order(3)), "use the new table");
+  }
+
+  @Test
   void aChainOfMigrationsNeedsNoCallInANewStore() {
     third(app(kv, "EUR").priced).usesNewTable().open(kv).insert(new Priced(1, "1@", 1, ""));
 

@@ -111,11 +111,15 @@ public record Succession(Transaction tx, Schema schema) {
       if (declared.contains(name)) {
         continue;
       }
-      boolean isOwn = own != null && own.from().equals(name);
-      Schema old = isOwn ? null : Schema.ofTable(tx, name);
-      MigrationState state = isOwn ? own : old == null ? null : old.outgoing;
-      if (state == null ? old != null : state.phase() != Phase.COMPLETE) {
-        throw missed(name, state);
+      if (own == null || !own.from().equals(name)) {
+        Schema old = Schema.ofTable(tx, name);
+        if (old != null && (old.outgoing == null || old.outgoing.phase() != Phase.COMPLETE)) {
+          throw missed(name, old.outgoing);
+        }
+      } else if (own.phase() == Phase.DECLARED && Schema.ofTable(tx, name) == null) {
+        schema.incoming = own.inNewRun(Phase.COMPLETE); // the old rows were given up
+      } else if (own.phase() != Phase.COMPLETE) {
+        throw missed(name, own);
       }
     }
   }
