@@ -31,8 +31,8 @@ import java.util.List;
  * One that is not complete can go on only on its own table, and {@link #complete} or {@link
  * #rollBack} refuses to give that table up. A rollback forgets a backfill that has only set values
  * that the old rows cannot hold, so it runs again, with any other writes of its action. If a
- * backfill has set such values and has changed old rows too, each call with its name throws {@link
- * SchemaException} after a rollback.
+ * backfill has set such values and has changed old rows too, or has run on the old table, each call
+ * with its name throws {@link SchemaException} after a rollback.
  *
  * <p>Both rows have the same expiry, and both count towards the limits of their transaction. A
  * table is in one running migration at a time.

@@ -243,6 +243,28 @@ class MigrationReplayTest {
   }
 
   @Test
+  void aBackfillOfTheOldTableThatHasFilledTheNewOneIsRefusedAfterARollback() {
+    App app = withRows(1);
+    Table<Long, Priced> next = app.priced;
+    Consumer<String> fill =
+        name ->
+            app.orders.backfill(
+                name, (tx, row) -> next.in(tx).update(row.id(), old -> old.plus(0, "NOK")));
+    app.migration.start();
+    fill.accept("fill");
+    payOldBonus(app.orders);
+    app.migration.rollBack();
+    app.migration.start();
+
+    assertRefused(() -> fill.accept("fill"), "a new name");
+    assertThat(payOldBonus(app.orders)).isZero();
+    fill.accept("again");
+    app.migration.complete();
+    assertThat(change(next, "again", row -> row.plus(1, "EUR"))).isZero();
+    assertThat(rows(next)).containsExactly(new Priced(1, "1@", 600, "NOK"));
+  }
+
+  @Test
   void noTableIsGivenUpInTheMiddleOfItsBackfill() {
     App app = withRows(2);
     app.migration.start();

@@ -99,16 +99,21 @@ public final class Backfill {
       if (state == null) {
         state = new BackfillState(0, rest, MovedBackfills.firstMarks(schema));
         tx.put(stateKey, state.bytes());
-      } else if (state.marks().contains(BackfillState.Mark.PARTLY_LOST)) {
-        throw new SchemaException(
-            table.name,
-            "a migration has kept only a part of the work of backfill \""
-                + name
-                + "\", so it can be neither repeated nor skipped. Remove this call, and do the"
-                + " missing work in a backfill with a new name");
       }
-      return state;
+      return checkWhole(state);
     });
+  }
+
+  private BackfillState checkWhole(BackfillState state) {
+    if (state.marks().contains(BackfillState.Mark.PARTLY_LOST)) {
+      throw new SchemaException(
+          table.name,
+          "a migration has kept only a part of the work of backfill \""
+              + name
+              + "\", so it can be neither repeated nor skipped. Remove this call, and do the"
+              + " missing work in a backfill with a new name");
+    }
+    return state;
   }
 
   /** Refuses a table that is closed or deleted, or that lacks rows. */
@@ -160,7 +165,7 @@ public final class Backfill {
     if (state == null) {
       throw new SchemaException(table.name, subject + " was undone or deleted while it ran");
     } else if (!state.equals(expected)) {
-      return new Outcome(state, 0); // another runner has made this step
+      return new Outcome(checkWhole(state), 0); // another runner has made this step
     }
     List<byte[]> all = listed.keys();
     table.prefetch.rows(tx, () -> all.stream().limit(step.maxItems()).map(table::primaryKey));
@@ -171,7 +176,7 @@ public final class Backfill {
       rows += handle(tx, step, trace, all.get(done), done) ? 1 : 0;
     }
     state = listed.from().advanced(rows, done < all.size() ? all.get(done) : listed.next());
-    state = state.with(trace.remaining(state.marks()));
+    state = state.with(trace.marksAfter(state.marks()));
     tx.put(stateKey, state.bytes());
     return new Outcome(state, rows);
   }

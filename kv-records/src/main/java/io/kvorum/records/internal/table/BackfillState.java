@@ -26,12 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackfillState(long rows, List<KeyRange> rest, Set<Mark> marks) {
 
-  /** What a migration must know of a backfill. Without a mark, it must assume the worse. */
+  /** What a migration must know of a backfill. */
   public enum Mark {
     /** On the new table: it has changed no old row. */
     SPARES_OLD_ROWS,
     /** On the new table: it has set no value that only the new rows hold. */
     SPARES_NEW_FIELDS,
+    /** On the old table: it has set a value that only the new rows hold. */
+    FILLS_NEW_TABLE,
     /** A migration has kept only a part of its work, so it can neither be repeated nor skipped. */
     PARTLY_LOST
   }

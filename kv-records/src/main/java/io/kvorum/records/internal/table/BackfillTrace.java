@@ -16,6 +16,9 @@ final class BackfillTrace {
   boolean changesOldRows;
   boolean fillsNewFields;
 
+  /** For a backfill of the old table. The other two are for one of the new table. */
+  boolean fillsNewTable;
+
   BackfillTrace(String table) {
     this.table = table;
   }
@@ -29,14 +32,17 @@ final class BackfillTrace {
     ScopedValue.where(CURRENT, this).run(action);
   }
 
-  /** The marks that still hold after these actions. */
-  Set<BackfillState.Mark> remaining(Set<BackfillState.Mark> marks) {
+  /** The marks that hold after these actions. */
+  Set<BackfillState.Mark> marksAfter(Set<BackfillState.Mark> marks) {
     Set<BackfillState.Mark> left = new HashSet<>(marks);
     if (changesOldRows) {
       left.remove(BackfillState.Mark.SPARES_OLD_ROWS);
     }
     if (fillsNewFields) {
       left.remove(BackfillState.Mark.SPARES_NEW_FIELDS);
+    }
+    if (fillsNewTable) {
+      left.add(BackfillState.Mark.FILLS_NEW_TABLE);
     }
     return left;
   }

@@ -161,6 +161,7 @@ public record MigrationPhases(RowStore source, RowStore target) {
           left != null && left.to().equals(target.name) && left.allowsUseOf(source.name));
     }
     checkRollback(tx, state);
+    MovedBackfills.loseFillings(tx, state);
     MovedBackfills.move(tx, state, target.name);
     Phase next = Phase.ROLLING_BACK;
     return store(tx, state.isUncalled() ? state.inNewRun(next) : state.in(next), true);

@@ -100,6 +100,19 @@ final class MovedBackfills {
         });
   }
 
+  /**
+   * For a rollback: ends the backfills of the old table that have filled the new one, also those
+   * that are not complete. Each later call with their names is refused.
+   */
+  static void loseFillings(Transaction tx, MigrationState migration) {
+    stored(tx, migration.from())
+        .forEach((name, state) -> {
+          if (state.marks().contains(Mark.FILLS_NEW_TABLE)) {
+            tx.put(Description.backfillKey(migration.from(), name), state.moved(false).bytes());
+          }
+        });
+  }
+
   /* A rollback discards all the work of one that has only filled new fields, so it must run again. */
   private static boolean hasLastingWork(
       MigrationState migration, String table, BackfillState state) {

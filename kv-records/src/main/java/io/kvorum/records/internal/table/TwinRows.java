@@ -101,9 +101,15 @@ public final class TwinRows<A, B> {
     if (trace != null && (mapping.isForward() || changes(tx, twin, row, expiry))) {
       trace.changesOldRows = true;
     }
-    if (trace != null && !mapping.isForward() && next != null) {
+    BackfillTrace ofOldTable = BackfillTrace.of(state.from());
+    if ((trace != null || ofOldTable != null) && !mapping.isForward() && next != null) {
       A before = old == null ? null : from.decode(key, old);
-      trace.fillsNewFields |= mapping.addsUnmapped(key, from.decode(key, next), before);
+      boolean fills = mapping.addsUnmapped(key, from.decode(key, next), before);
+      if (trace != null) {
+        trace.fillsNewFields |= fills;
+      } else if (ofOldTable != null) {
+        ofOldTable.fillsNewTable |= fills;
+      }
     }
     replace(tx, key, twin, row, expiry, ofRow);
   }
