@@ -103,7 +103,7 @@ public record Description(
     return (isQueue ? QUEUE_PATHS : TABLE_PATHS).matcher(path).lookingAt();
   }
 
-  /** Whether a migration has moved its rows to another table, */
+  /** Whether a migration has moved its rows to another table. */
   public boolean isReplaced() {
     return migration != null && migration.from().equals(name) && !migration.allowsUseOf(name);
   }
