@@ -227,6 +227,36 @@ class WholeBackupTest {
 
   @Test
   @Tag("gate")
+  void aGroupThatGotKeysAfterTheRestorePointIsRestoredWithoutThem() {
+    byte[] other = "other".getBytes(UTF_8);
+    Commit moved;
+    try (LocalCluster cluster = cluster(1)) {
+      KvNode node = cluster.node("n1");
+      var _ = add(cluster, "b", "n1");
+      node.kv().put(KEY, KEY);
+      try (BackupKeeper _ = keeper(node)) {
+        node.groups().route(Routes.all(KvGroups.FIRST));
+        node.groups().move(KeyRange.all(), "b", PATIENCE);
+        moved = node.kv().put(other, other);
+        node.kv().put(KEY, other);
+      }
+    }
+    KvNode.Builder builder =
+        KvNode.builder().dataDir(folder.resolve("restored")).requestTimeout(PATIENCE);
+    Commit named = builder.restore(backups(), moved.timestamp());
+    assertThat(named.timestamp()).isLessThan(moved.timestamp());
+    try (KvNode node = start(builder)) {
+      assertThat(node.groups().get("b").kv().get(other)).isNull();
+      assertThat(node.kv().get(other)).isNull();
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(KeyRange.all(), "b", PATIENCE);
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+      assertThat(node.kv().get(other)).isNull();
+    }
+  }
+
+  @Test
+  @Tag("gate")
   void aFolderOfTheOldLayoutGoesOnWithoutAGap() throws IOException {
     try (KvNode node = start(KvNode.builder().dataDir(folder.resolve("data")))) {
       Commit old;

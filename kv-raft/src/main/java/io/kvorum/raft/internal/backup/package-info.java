@@ -91,9 +91,10 @@
  * committed in all groups, and no group commits at or below it later. So a transaction that is
  * still prepared there was never decided, and a restore aborts it. The groups in {@code apart} have
  * no routes, and are each restored to the wanted time. So is the first group if all others are
- * apart, unless it has got groups with routes by then: it then ends before those routes. The groups
- * in {@code behind} may lack acknowledged writes; {@code (first)} there marks a backup without a
- * majority.
+ * apart, unless it has got groups with routes by then: it then ends before those routes. A group in
+ * {@code apart} that has become a part of the sharded store by then ends at the restore point. The
+ * groups in {@code behind} may lack acknowledged writes; {@code (first)} there marks a backup
+ * without a majority.
  *
  * <p><b>The old layout.</b> Releases up to 0.11 have kept a store of one group at the top of the
  * folder. These backups restore the times up to their {@code END}, and are the current ones until

@@ -13,6 +13,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.backup.format.BackupBlobs;
@@ -116,7 +117,11 @@ public final class Restore {
       Path scratch) {
     Path own = RestorePoint.of(source, group);
     if (point.apart().contains(group)) {
-      return fromFolder(store, blobs, own, upTo, End.OF_A_RUN, scratch);
+      Commit last = fromFolder(store, blobs, own, upTo, End.OF_A_RUN, scratch);
+      // Keys that have moved in since the restore point are restored in their former group.
+      return last.timestamp() > point.ts() && StateReads.held(store).holdings().isPresent()
+          ? fromFolder(store, blobs, own, point.ts(), End.OF_A_RUN, scratch)
+          : last;
     }
     return new Commit(point.ts(), fillOneOfAll(store, blobs, own, point.ts(), scratch).position());
   }
