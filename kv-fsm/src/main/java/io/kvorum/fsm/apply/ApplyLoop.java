@@ -181,6 +181,11 @@ public final class ApplyLoop {
     checksums.restartFromCopy(store.appliedPosition().index(), AppliedChecksum.of(store));
   }
 
+  /** Reports that a checkpoint is about to replace the store, which stands at a timestamp. */
+  public void reportInstalling(long fromTs) {
+    observer.spanned(List.of(new Span(Span.Kind.COPYING, fromTs, fromTs + 1)));
+  }
+
   /** Reports that the store has come from a timestamp to its present one by a checkpoint. */
   public void reportInstalled(long fromTs) {
     observer.spanned(List.of(new Span(Span.Kind.UNSEEN, fromTs, store.lastCommitTs())));

@@ -608,6 +608,7 @@ public final class Checkpointer {
       return;
     }
     long before = store.lastCommitTs();
+    loop.reportInstalling(before);
     store.installCheckpoint(newest.storeDir());
     loop.reportInstalled(before);
     if (!store.appliedPosition().equals(newest.position())) {

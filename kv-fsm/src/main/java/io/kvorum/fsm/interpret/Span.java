@@ -11,7 +11,11 @@ public record Span(Kind kind, long from, long to) {
 
     /** A lease has announced the versions of the first timestamp, and kept one until the second. */
     LEASED,
+
     /** This replica has not seen the entries between the two, and so knows none of their spans. */
-    UNSEEN
+    UNSEEN,
+
+    /** An {@link #UNSEEN} span begins at the first timestamp, and its end is not known yet. */
+    COPYING
   }
 }

@@ -46,6 +46,7 @@ public final class Timeline {
   private final NavigableMap<Long, Long> skipped = new ConcurrentSkipListMap<>();
   private final NavigableMap<Long, Long> leased = new ConcurrentSkipListMap<>();
   private final NavigableMap<Long, Long> unseen = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Long, Long> copying = new ConcurrentSkipListMap<>();
 
   /** The records to append before the file is written anew. Its end may be cut, so 0 at first. */
   private int room;
@@ -73,6 +74,7 @@ public final class Timeline {
       case SKIPPED -> skipped;
       case LEASED -> leased;
       case UNSEEN -> unseen;
+      case COPYING -> copying;
     };
   }
 
@@ -90,6 +92,19 @@ public final class Timeline {
   /** Whether {@link #wasLeased} knows all leases that have ended after a timestamp. */
   public boolean hasSeenAllAfter(long ts) {
     return unseen.values().stream().allMatch(end -> end <= ts);
+  }
+
+  /**
+   * Completes the span of a checkpoint that was installed right before a crash. To be called at the
+   * start, before any entry is applied.
+   */
+  public void completeCopy(long lastCommitTs, long watermark) throws IOException {
+    add(
+        copying.headMap(lastCommitTs).keySet().stream()
+            .filter(from -> !unseen.containsKey(from))
+            .map(from -> new Span(Span.Kind.UNSEEN, from, lastCommitTs))
+            .toList(),
+        watermark);
   }
 
   /** Durable on return. To be called before the store gets the entries of these spans. */

@@ -74,6 +74,7 @@ public record ReplicaState(
     Observation observation =
         new Observation(context.id() + " in " + context.group().cluster(), context.scheduler());
     Timeline timeline = new Timeline(context.directory().root(), LogTime.ofMillis(clock.millis()));
+    timeline.completeCopy(store.lastCommitTs(), store.minRetainedTs());
     ReplicaEvents events =
         new ReplicaEvents(
             store,

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import static io.kvorum.fsm.interpret.Span.Kind.COPYING;
 import static io.kvorum.fsm.interpret.Span.Kind.LEASED;
 import static io.kvorum.fsm.interpret.Span.Kind.SKIPPED;
+import static io.kvorum.fsm.interpret.Span.Kind.UNSEEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.fsm.interpret.Span;
@@ -39,6 +41,21 @@ class TimelineTest {
     restarted.add(List.of(whileRunning, new Span(SKIPPED, 30, 40)), 0);
 
     assertThat(LongStream.range(0, 50).filter(restarted::wasSkipped)).containsExactly(31L, 32L);
+  }
+
+  @Test
+  void aCopyThatACrashHasLeftUnnotedEndsAtTheNextStart() throws IOException {
+    new Timeline(directory, 0).add(List.of(new Span(COPYING, 0, 1)), 0);
+    Timeline restarted = new Timeline(directory, 0);
+    restarted.completeCopy(20, 0);
+    assertThat(LongStream.of(19, 20).filter(restarted::hasSeenAllAfter)).containsExactly(20L);
+
+    Timeline later = new Timeline(directory, 0);
+    later.add(List.of(new Span(COPYING, 30, 31), new Span(UNSEEN, 30, 40)), 0);
+    later.completeCopy(50, 0);
+
+    assertThat(later.hasSeenAllAfter(40)).isTrue();
+    assertThat(later.hasSeenAllAfter(39)).isFalse();
   }
 
   @Test
