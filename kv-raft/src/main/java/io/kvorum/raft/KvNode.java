@@ -297,7 +297,9 @@ public final class KvNode implements AutoCloseable {
    * waits for the keeper's next restore point.
    *
    * <p>A backup does not hold the node-local stores, the members, and groups of one member that
-   * several nodes keep under the same name; {@code kv check} lists those groups.
+   * several nodes keep under the same name; {@code kv check} lists those groups. Only its members
+   * know of a group of {@link KvGroups#add}. While all of them are down, that group is left out,
+   * unless the folder holds it or this node has seen it since its start.
    *
    * @throws UnavailableException if a group has no majority; the message names the group
    * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another cluster, or
