@@ -76,25 +76,31 @@ public final class ComingKeys {
     return keys;
   }
 
-  /* In the order of the lookups. A commit finds the keys of its prepare cached. */
+  /*
+   * In the order of the lookups. A commit finds the keys of its prepare cached. The check of a read
+   * key seldom needs a lookup, but a transaction of several groups asks when each of them expires.
+   */
   private static void add(Request request, List<byte[]> keys) {
-    if (request instanceof Request.Once once) {
-      add(once.request(), keys);
-    } else if (request instanceof Request.Write write) {
-      add(write.mutations(), keys);
-      write.updates().forEach(update -> keys.add(update.key()));
-    } else if (request instanceof Request.OnePhase onePhase) {
-      add(onePhase.transaction(), keys);
-    } else if (request instanceof Request.Prepare prepare) {
-      add(prepare.transaction(), keys);
-    } else if (request instanceof Request.Received received) {
-      add(received.mutations(), keys);
+    switch (request) {
+      case Request.Once once -> add(once.request(), keys);
+      case Request.Write write -> {
+        add(write.mutations(), keys);
+        write.updates().forEach(update -> keys.add(update.key()));
+      }
+      case Request.OnePhase onePhase -> add(onePhase.transaction(), keys);
+      case Request.Prepare prepare -> {
+        add(prepare.transaction(), keys);
+        if (prepare.isOfSeveral() && !prepare.decides()) {
+          keys.addAll(prepare.transaction().readKeys());
+        }
+      }
+      case Request.Received received -> add(received.mutations(), keys);
+      default -> {}
     }
   }
 
   private static void add(TransactionRequest transaction, List<byte[]> keys) {
     add(transaction.mutations(), keys);
-    keys.addAll(transaction.readKeys());
     transaction.updates().forEach(update -> keys.add(update.key()));
   }
 

@@ -99,13 +99,13 @@ final class ComingKeysTest implements Prefetching {
       append(replica, 0, TRANSACTION);
       append(replica, 1, ByteString.copyFromUtf8("no command"));
       append(replica, ComingKeys.MAX_ENTRIES_AHEAD, TRANSACTION);
-      assertThat(appended).containsExactly(List.of("written", "read"), List.of());
+      assertThat(appended).containsExactly(List.of("written"), List.of());
 
       replica.apply(0, TRANSACTION);
       appended.clear();
       append(replica, 0, TRANSACTION);
       assertThat(appended).isEmpty();
-      assertThat(batched).containsExactly(List.of("written", "read"));
+      assertThat(batched).containsExactly(List.of("written"));
     }
   }
 
@@ -124,13 +124,13 @@ final class ComingKeysTest implements Prefetching {
   @Test
   void aBatchOfAReplayNamesTheKeysOfManyEntriesAtOnce() {
     List<@Nullable Command> commands =
-        new ArrayList<>(Collections.nCopies(300, Commands.decode(TRANSACTION)));
+        new ArrayList<>(Collections.nCopies(600, Commands.decode(TRANSACTION)));
     commands.add(0, null);
     ComingKeys coming = new ComingKeys(this);
     try (store;
         EntryBatch batch = new EntryBatch(store)) {
-      assertThat(coming.prefetch(batch, commands, 0)).isEqualTo(257);
-      assertThat(coming.prefetch(batch, commands, 257)).isEqualTo(301);
+      assertThat(coming.prefetch(batch, commands, 0)).isEqualTo(513);
+      assertThat(coming.prefetch(batch, commands, 513)).isEqualTo(601);
     }
     assertThat(batched).extracting(List::size).containsExactly(ComingKeys.BATCH_KEYS, 88);
   }

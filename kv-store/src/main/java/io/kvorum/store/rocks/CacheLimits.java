@@ -12,6 +12,7 @@ package io.kvorum.store.rocks;
  *     or replaces
  * @param collectedBytes of the keys that the {@link Collector} has just handled
  * @param deadRanges the most {@link DeadRanges}
+ * @param lastChanges of the {@link LastChanges}
  * @param summaries the most {@link RangeSummaries}
  * @param missesPerSummary one summary is built after so many checks that found none
  * @param countBytes of {@link RangeCounts}, as far as the memory budget allows
@@ -25,6 +26,7 @@ record CacheLimits(
     long batchBytes,
     long collectedBytes,
     int deadRanges,
+    LastChanges.Limits lastChanges,
     int summaries,
     int missesPerSummary,
     long countBytes,
@@ -39,6 +41,7 @@ record CacheLimits(
           32 << 20,
           LastKeys.MAX_BYTES,
           DeadRanges.MAX_RANGES,
+          LastChanges.Limits.USUAL,
           RangeSummaries.MAX_SUMMARIES,
           RangeSummaries.MISSES_PER_SUMMARY,
           RangeCounts.MAX_BYTES,
@@ -54,6 +57,7 @@ record CacheLimits(
         batchBytes,
         collectedBytes,
         deadRanges,
+        lastChanges,
         summaries,
         missesPerSummary,
         bytes,

@@ -53,6 +53,7 @@ final class Engine implements AutoCloseable {
   private final NewestCache newest;
   private final StateRecords stateRecords;
   private final DeadRanges dead;
+  private final LastChanges changes;
   private final RangeSummaries summaries;
   private final RangeCounts counts;
   private final long batchBytes;
@@ -93,6 +94,12 @@ final class Engine implements AutoCloseable {
     this.prefixDeletes = new PrefixDeletes(db, dead, this);
     this.collector = new Collector(db, limits.collectedBytes());
     this.newest = new NewestCache(Math.min(db.memory().newest(), limits.newestBytes()));
+    this.changes =
+        new LastChanges(
+            limits.lastChanges(),
+            db.memory().newest() / 8,
+            timestamps.lastCommitTs(),
+            this::expiringKeys);
     this.stateRecords = new StateRecords(db, limits);
     // Opening has moved what the write-ahead log held into table files.
     this.synced = applied;
@@ -406,7 +413,7 @@ final class Engine implements AutoCloseable {
     newest.allocate();
     PendingRecords records = new PendingRecords(stateRecords);
     return new PendingBatch(
-        db, newest, records, dead, summaries, prefixDeletes, timestamps, batchBytes);
+        db, newest, records, dead, changes, summaries, prefixDeletes, timestamps, batchBytes);
   }
 
   /** Writes the batch, fsynced on return, and all tombstones of its prefix deletes. */

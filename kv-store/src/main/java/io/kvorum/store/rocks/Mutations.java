@@ -7,6 +7,7 @@ import io.kvorum.api.RaftBatch.Conflict;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.codec.VersionBytes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -48,11 +49,17 @@ final class Mutations {
       long until,
       ConflictCounters conflicts,
       ColdKeys cold) {
+    List<byte[]> doubtful = new ArrayList<>();
+    for (byte[] key : readKeys) {
+      if (!batch.isKnownUnchanged(key, startTs, until)) {
+        doubtful.add(key);
+      }
+    }
     int written = mutations.size();
     ColdKeys.Lookahead ahead =
         cold.lookahead(
-            written + readKeys.size(),
-            i -> i < written ? mutations.get(i).key() : readKeys.get(i - written));
+            written + doubtful.size(),
+            i -> i < written ? mutations.get(i).key() : doubtful.get(i - written));
     for (Mutation mutation : mutations) {
       ahead.next();
       if (hasChanged(
@@ -60,7 +67,7 @@ final class Mutations {
         return counted(ConflictKind.WRITE, mutation.key(), conflicts);
       }
     }
-    for (byte[] key : readKeys) {
+    for (byte[] key : doubtful) {
       ahead.next();
       if (hasChanged(batch.newestTimes(key), startTs, until)) {
         return counted(ConflictKind.READ, key, conflicts);

@@ -40,6 +40,7 @@ final class PendingBatch {
   private final Database db;
   private final NewestCache cache;
   private final DeadRanges dead;
+  private final LastChanges changes;
   private final RangeSummaries summaries;
   private final Map<HashedKey, PendingVersions> touched = new HashMap<>();
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
@@ -78,6 +79,7 @@ final class PendingBatch {
       NewestCache cache,
       PendingRecords records,
       DeadRanges dead,
+      LastChanges changes,
       RangeSummaries summaries,
       PrefixDeletes earlierDeletes,
       Timestamps timestamps,
@@ -89,6 +91,7 @@ final class PendingBatch {
     this.db = db;
     this.cache = cache;
     this.dead = dead;
+    this.changes = changes;
     this.summaries = summaries;
     this.records = records;
     this.storedCommitTs = timestamps.lastCommitTs();
@@ -327,6 +330,25 @@ final class PendingBatch {
     }
   }
 
+  /** Whether memory alone proves that a key has neither changed nor expired in a span. */
+  boolean isKnownUnchanged(byte[] key, long ts, long until) {
+    HashedKey hashed = new HashedKey(key);
+    PendingVersions versions = touched.get(hashed);
+    return (versions == null || !versions.isWritten())
+        && !mayDelete(standing, key, ts)
+        && !mayDelete(prefixDeletes, key, ts)
+        && changes.isUnchanged(hashed, ts, until);
+  }
+
+  private static boolean mayDelete(List<PrefixDelete> deletes, byte[] key, long afterTs) {
+    for (PrefixDelete delete : deletes) {
+      if (delete.commitTs() > afterTs && delete.covers(key)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether memory alone proves that a {@link RangeCheck} would pass. */
   boolean isKnownUnchanged(KeyRange range, long ts, long until, int maxKeys) {
     if (!standing.isEmpty() || !prefixDeletes.isEmpty() || finishesStandingDeletes) {
@@ -456,7 +478,13 @@ final class PendingBatch {
   void wasWritten(RangeCounts counts) {
     counts.written(touched.values(), prefixDeletes, storedCommitTs);
     records.wasWritten();
-    touched.forEach((key, versions) -> cache.put(key, versions.newest()));
+    touched.forEach((key, versions) -> {
+      byte[] newest = versions.newest();
+      cache.put(key, newest);
+      if (versions.newestIsNew() && newest != null) {
+        changes.wrote(key, newest);
+      }
+    });
     if (changesThePast) {
       cache.refuseLoads(false);
     }

@@ -46,10 +46,23 @@ final class CacheLimitsTest {
   private static final int KEYS = 600;
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
-  private static final CacheLimits OFF =
-      new CacheLimits(0, 0, 0, 0, 0, 0, 0, 0, Integer.MAX_VALUE, 0, 2);
+  static final CacheLimits OFF =
+      new CacheLimits(
+          0, 0, 0, 0, 0, 0, 0, new LastChanges.Limits(0, 0, 0), 0, Integer.MAX_VALUE, 0, 2);
   static final CacheLimits TINY =
-      new CacheLimits(5_000, 5_000, 1_000, 1_000, 100, 300, 2, 1, 1, 3_000, 2);
+      new CacheLimits(
+          5_000,
+          5_000,
+          1_000,
+          1_000,
+          100,
+          300,
+          2,
+          new LastChanges.Limits(4_000, 2, 300),
+          1,
+          1,
+          3_000,
+          2);
 
   @TempDir Path dir;
   private boolean triesMemory;
