@@ -44,6 +44,10 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   private static final long LAST_VOTERS_MILLIS = 5_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  // The direct memory to advise: the longest entry, in the log and on its way to the members.
+  private static final long DIRECT_MIB = 256;
+  private static final int DIRECT_ENTRIES = 12;
+
   private final Scheduler scheduler;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
@@ -200,6 +204,17 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       }
       if (ListenAddress.isBindFailure(t)) {
         return ListenAddress.taken(settings.node().bound(), t);
+      }
+      if (t instanceof OutOfMemoryError && String.valueOf(t.getMessage()).contains("direct")) {
+        return new StoreFailedException(
+            "replica "
+                + settings.self().id()
+                + " has too little direct memory ("
+                + t.getMessage()
+                + "); start the JVM with -XX:MaxDirectMemorySize="
+                + Math.max(DIRECT_MIB, (DIRECT_ENTRIES * settings.logBufferBytes()) >> 20)
+                + "m or more",
+            failure);
       }
     }
     for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {

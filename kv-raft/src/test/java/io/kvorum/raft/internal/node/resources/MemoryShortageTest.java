@@ -31,10 +31,27 @@ final class MemoryShortageTest {
   @CsvSource({"768, 0, started", "384, 1, This budget is the default"})
   void theDefaultFitsOrIsRefused(long roomMib, int code, String output, @TempDir Path dir)
       throws IOException, InterruptedException {
+    String heap = "-Xmx" + ((MemoryBudget.machineBytes() >> 20) - roomMib) + "m";
+    assertThat(outputWith(heap, dir, code)).contains(output).doesNotContain("may kill");
+  }
+
+  @Test
+  @Tag("slow")
+  void tooLittleDirectMemoryNamesASizeThatWorks(@TempDir Path dir)
+      throws IOException, InterruptedException {
+    String advised = "-XX:MaxDirectMemorySize=256m";
+    assertThat(outputWith("-XX:MaxDirectMemorySize=10m", dir.resolve("small"), 1))
+        .contains(advised)
+        .doesNotContain("kv check");
+    assertThat(outputWith(advised, dir.resolve("advised"), 0)).contains("started");
+  }
+
+  private static String outputWith(String option, Path dir, int code)
+      throws IOException, InterruptedException {
     ProcessBuilder java =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx" + ((MemoryBudget.machineBytes() >> 20) - roomMib) + "m",
+                option,
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -43,10 +60,9 @@ final class MemoryShortageTest {
             .redirectErrorStream(true);
     java.environment().remove("MALLOC_ARENA_MAX");
     Process child = java.start();
-    assertThat(new String(child.getInputStream().readAllBytes(), UTF_8))
-        .contains(output)
-        .doesNotContain("may kill");
-    assertThat(child.waitFor()).isEqualTo(code);
+    String output = new String(child.getInputStream().readAllBytes(), UTF_8);
+    assertThat(child.waitFor()).as(output).isEqualTo(code);
+    return output;
   }
 
   /** Starts one member of five, which need the most buffers, with default settings. */
