@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -71,20 +72,70 @@ class OtherUsersTest {
     }
   }
 
+  /* There the kernel lists the node's own user and all users of the host as nobody. */
+  @Test
+  void aNodeThatIsNobodyInItsUserNamespaceAdmitsOnlyItsOwn() throws Exception {
+    List<String> unshare = List.of("unshare", "--user", "--map-user=" + NOBODY);
+    assumeTrue(start(unshare, "true").waitFor() == 0, "needs user namespaces");
+    Process node =
+        start(
+            unshare,
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            System.getProperty("java.class.path"),
+            OtherUsersTest.class.getName(),
+            folder.toString());
+    try (BufferedReader output = node.inputReader(StandardCharsets.UTF_8)) {
+      String admitted =
+          output.lines().filter(line -> line.startsWith("[n1] ")).findFirst().orElseThrow();
+      assertThatThrownBy(() -> membersAs(1_234, admitted.substring("[n1] ".length())))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContaining("outside its user namespace");
+    } finally {
+      node.destroyForcibly().waitFor();
+    }
+  }
+
+  /** Starts a node, calls it, and prints the answer and the address. */
+  public static void main(String[] arguments) throws IOException {
+    try (KvNode node = KvNode.open(Path.of(arguments[0]))) {
+      System.out.println(members(addressOf(node)) + " " + addressOf(node));
+      var _ = System.in.read();
+    }
+  }
+
+  private static Process start(List<String> prefix, String... command) throws IOException {
+    return new ProcessBuilder(Stream.concat(prefix.stream(), Stream.of(command)).toList())
+        .redirectErrorStream(true)
+        .start();
+  }
+
+  private static String addressOf(KvNode node) {
+    return Objects.requireNonNull(node.members().get(node.id())).address();
+  }
+
+  private static Set<String> members(String address) {
+    try (AdminClient admin =
+        Connector.PLAIN.admin(List.of(address), Duration.ofSeconds(30), null)) {
+      return admin.members().keySet();
+    }
+  }
+
   private static Set<String> membersAs(int user, KvNode node) throws IOException {
+    return membersAs(user, addressOf(node));
+  }
+
+  private static Set<String> membersAs(int user, String address) throws IOException {
     assumeTrue(
         System.getProperty("user.name").equals("root")
             && Files.isExecutable(Path.of("/usr/bin/setpriv"))
             && Files.isExecutable(Path.of("/usr/bin/perl")),
         "needs root, setpriv and perl");
-    String address = Objects.requireNonNull(node.members().get(node.id())).address();
     Process relay =
         new ProcessBuilder("setpriv", "--reuid=" + user, "perl", "-e", RELAY, address).start();
-    try (BufferedReader output = relay.inputReader(StandardCharsets.US_ASCII);
-        AdminClient admin =
-            Connector.PLAIN.admin(
-                List.of("127.0.0.1:" + output.readLine()), Duration.ofSeconds(30), null)) {
-      return admin.members().keySet();
+    try (BufferedReader output = relay.inputReader(StandardCharsets.US_ASCII)) {
+      return members("127.0.0.1:" + output.readLine());
     } finally {
       relay.descendants().forEach(ProcessHandle::destroyForcibly);
       relay.destroyForcibly();

@@ -41,6 +41,8 @@ final class OwnUserFilter extends ServerTransportFilter implements ServerInterce
   private static final int USER = 7;
   private static final int INODE = 9;
 
+  private record Listed(String user, String inode) {}
+
   private final RateLimitedLog warnings =
       new RateLimitedLog(LoggerFactory.getLogger(OwnUserFilter.class));
 
@@ -74,19 +76,24 @@ final class OwnUserFilter extends ServerTransportFilter implements ServerInterce
     var caller = (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     var node = (InetSocketAddress) connection.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
     try {
-      Optional<String> user = user("tcp6", entry(caller, 16) + " " + entry(node, 16));
-      if (user.isEmpty() && caller.getAddress().getAddress().length == 4) {
-        user = user("tcp", entry(caller, 4) + " " + entry(node, 4));
+      Optional<Listed> socket = listed("tcp6", entry(caller, 16) + " " + entry(node, 16));
+      if (socket.isEmpty() && caller.getAddress().getAddress().length == 4) {
+        socket = listed("tcp", entry(caller, 4) + " " + entry(node, 4));
       }
-      String own = Integer.toUnsignedString((Integer) Files.getAttribute(PROCESS, "unix:uid"));
-      return user.map(id ->
-              id.equals(own) || id.equals("0")
-                  ? Status.OK
-                  : refusal(Status.PERMISSION_DENIED, "user " + id))
-          .orElse(UNKNOWN);
+      return socket.isEmpty() ? UNKNOWN : judge(socket.get());
     } catch (IOException | UncheckedIOException e) {
       return refusal(UNKNOWN, "a user that cannot be looked up (" + e + ")");
     }
+  }
+
+  private static Status judge(Listed socket) throws IOException {
+    String own = Integer.toUnsignedString((Integer) Files.getAttribute(PROCESS, "unix:uid"));
+    if (!socket.user().equals(own) && !socket.user().equals("0")) {
+      return refusal(Status.PERMISSION_DENIED, "user " + socket.user());
+    } else if (UnmappedUsers.areListedAs(socket.user()) && !UnmappedUsers.lack(socket.inode())) {
+      return refusal(Status.PERMISSION_DENIED, "a user from outside its user namespace");
+    }
+    return Status.OK;
   }
 
   private static Status refusal(Status kind, String stranger) {
@@ -97,14 +104,14 @@ final class OwnUserFilter extends ServerTransportFilter implements ServerInterce
   }
 
   /* A socket that its process has closed has no inode, and may be listed as root's. */
-  private static Optional<String> user(String table, String ends) throws IOException {
+  private static Optional<Listed> listed(String table, String ends) throws IOException {
     Path file = PROCESS.resolve("net").resolve(table);
     try (Stream<String> lines = Files.exists(file) ? Files.lines(file, US_ASCII) : Stream.empty()) {
       return lines
           .filter(line -> line.contains(": " + ends))
           .map(line -> line.strip().split(" +", -1))
           .filter(columns -> !columns[INODE].equals("0"))
-          .map(columns -> columns[USER])
+          .map(columns -> new Listed(columns[USER], columns[INODE]))
           .findFirst();
     }
   }
