@@ -85,13 +85,20 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
     seen.addAll(command.requests());
     boolean write = false;
     for (Request request : command.requests()) {
-      if (request instanceof Request.Once once && !(once.request() instanceof Request.Fence)) {
+      if (request instanceof Request.Once once && isOfCaller(once.request())) {
         write = true;
         beforeWrite.accept(once);
       }
     }
     boolean hit = write && times.getAndUpdate(n -> Math.max(0, n - 1)) > 0;
     return hit ? fault : Fault.NONE;
+  }
+
+  /* The last steps of a move go on after its call has returned. */
+  private static boolean isOfCaller(Request request) {
+    return !(request instanceof Request.Fence
+        || request instanceof Request.HandOver
+        || request instanceof Request.Routes);
   }
 
   private ByteString changed(ByteString content) {
