@@ -194,6 +194,28 @@ class RivalClusterTest {
     assertHeld(() -> brief(again.kv()).put(KEY, NEW));
   }
 
+  @Test
+  @Simulated(false)
+  void aRestoredClusterIsHeldBesideASmallerOldOne() {
+    seeds = 2;
+    try (KvNode old = cluster(1).get(0)) {
+      var _ = old.backup(backups());
+    }
+    KvNode restored = ready(restored(node(2, "restored")));
+    ready(node(3, "joined"));
+    await().atMost(PATIENCE).until(() -> restored.members().size() == 2);
+    restored.kv().put(KEY, NEW);
+
+    KvNode old = start(node(1, "n1").seeds(addresses.get(0)));
+
+    assertWrites(old);
+    awaitObjection(restored);
+    await()
+        .pollInSameThread()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertHeld(() -> brief(restored.kv()).put(KEY, NEW)));
+  }
+
   private KvNode.Builder node(int number, String dir) {
     return KvNode.builder()
         .dataDir(folder.resolve(dir))

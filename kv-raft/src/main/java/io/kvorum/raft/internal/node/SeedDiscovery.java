@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Seeds that object also hold writes back if they run a <em>rival</em>: a cluster of any name
  * with a leader and more voters. So a single stray node never stops a larger cluster. Equally many
- * voters suffice against a restored or recovered store, and against a new directory that has
- * acknowledged nothing. Thread-safe.
+ * voters suffice against a new directory that has acknowledged nothing. Any number suffices against
+ * a restored or recovered store, because the rival may be its own newer past. Thread-safe.
  */
 final class SeedDiscovery implements AutoCloseable {
 
@@ -110,7 +110,7 @@ final class SeedDiscovery implements AutoCloseable {
 
   private Optional<String> rivalry() {
     int rival = rivalVoters;
-    return rival > 0 && ((isUnused || isFork) ? rival >= voters() : rival > voters())
+    return rival > 0 && (isFork || (isUnused ? rival >= voters() : rival > voters()))
         ? histories.objection().map(why -> "this node accepts no writes, because " + why)
         : Optional.empty();
   }
