@@ -94,7 +94,7 @@ public final class KvGroup {
   /** As {@link KvNode#backupAge}, for this group. */
   public Optional<Duration> backupAge() {
     StackReserve.check();
-    return ReplicaAdmin.of(hosted).backups().age();
+    return ReplicaAdmin.of(hosted).backups().age().get();
   }
 
   /** As {@link KvNode#lostLeases}, for this group. */

@@ -16,7 +16,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
-import io.kvorum.raft.internal.backup.BackupKeeper;
+import io.kvorum.raft.internal.backup.folder.Pruning;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.node.NodeLifecycle;
 import io.kvorum.raft.internal.node.resources.GroupSettings;
@@ -297,9 +297,9 @@ public final class KvNode implements AutoCloseable {
    * waits for the keeper's next restore point.
    *
    * <p>A backup does not hold the node-local stores, the members, and groups of one member that
-   * several nodes keep under the same name; {@code kv check} lists those groups. Only its members
-   * know of a group of {@link KvGroups#add}. While all of them are down, that group is left out,
-   * unless the folder holds it or this node has seen it since its start.
+   * several nodes keep under the same name; {@code kv check} lists those groups. A group that was
+   * {@link KvGroups#add added} while the first group had no majority is unknown to the other nodes
+   * until one of its members has reached that majority.
    *
    * @throws UnavailableException if a group has no majority; the message names the group
    * @throws io.kvorum.api.InvalidArgumentException if the folder belongs to another cluster, or
@@ -310,7 +310,7 @@ public final class KvNode implements AutoCloseable {
    */
   public Backup backup(Path folder) {
     StackReserve.check();
-    return lifecycle.node().extension().backup(folder);
+    return lifecycle.node().extension().backup(folder).take(true);
   }
 
   /**
@@ -323,7 +323,7 @@ public final class KvNode implements AutoCloseable {
    */
   public Backup backupWithoutMajority(Path folder) {
     StackReserve.check();
-    return lifecycle.node().extension().backupWithoutMajority(folder);
+    return lifecycle.node().extension().backup(folder).take(false);
   }
 
   /**
@@ -359,7 +359,7 @@ public final class KvNode implements AutoCloseable {
     return lifecycle
         .node()
         .extension()
-        .keepClusterBackups(folder, every, new BackupKeeper.Retention(keep, olderThan));
+        .keepClusterBackups(folder, every, new Pruning(keep, olderThan));
   }
 
   /**

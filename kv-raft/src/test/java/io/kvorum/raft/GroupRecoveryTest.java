@@ -189,8 +189,7 @@ class GroupRecoveryTest {
             assertThat(ofB.toFile().renameTo(folder.resolve("lost").toFile())).isTrue();
             await().atMost(PATIENCE).until(() -> Files.exists(ofB.resolve("END")));
             groups.sharded().put(IN_B, bytes("last"));
-            long last =
-                ReplicaAdmin.of(groups.get("b").hosted()).backups().source().applied().timestamp();
+            long last = ReplicaAdmin.of(groups.get("b").hosted()).backups().applied().timestamp();
             await()
                 .atMost(PATIENCE)
                 .ignoreExceptions()
@@ -206,7 +205,7 @@ class GroupRecoveryTest {
                   backups,
                   Cancellation.NEVER,
                   Scheduler.SYSTEM)
-              .take();
+              .take(true);
 
       assertThat(BackupFolder.verify(backups).problems()).isEmpty();
     }

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -187,22 +188,16 @@ class BucketIncidentsTest {
   void eachStageReportsItsWholeSize() {
     List<String> complete = new CopyOnWriteArrayList<>();
     Stage.Observer observer =
-        (task, unit, total) ->
-            new Stage() {
-              private long done;
-
-              @Override
-              public void advance(long units) {
-                done += units;
-              }
-
-              @Override
-              public void close() {
-                if (total == UNKNOWN ? done > 0 : done == total) {
+        (task, unit, total) -> {
+          AtomicLong done = new AtomicLong();
+          return new Stage(
+              done::addAndGet,
+              () -> {
+                if (total == Stage.UNKNOWN ? done.get() > 0 : done.get() == total) {
                   complete.add(task);
                 }
-              }
-            };
+              });
+        };
     try (KvNode node = open(dir.resolve("node"))) {
       for (Path to : List.of(folder, dir.resolve("disk"))) {
         Stage.observe(observer, () -> node.backup(to));

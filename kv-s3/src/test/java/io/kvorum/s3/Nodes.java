@@ -72,8 +72,8 @@ final class Nodes {
     try (RocksMvccStore store =
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
       Commit last =
-          Restore.fillFirst(
-                  store, BlobStore.open(dir.resolve("parts")), folder, upTo, dir.resolve("scratch"))
+          new Restore(store, BlobStore.open(dir.resolve("parts")), dir.resolve("scratch"))
+              .fillFirst(folder, upTo)
               .last();
       byte[] value = store.getAt(KEY, last.timestamp());
       return value == null ? "" : new String(value, UTF_8);

@@ -31,7 +31,7 @@ public final class BackupStreams {
     Set<Blob> wanted = new LinkedHashSet<>();
     long _ = BlobReads.visit(store, wanted::add);
     if (!wanted.isEmpty()) {
-      LogSource source = ReplicaAdmin.of(group.hosted()).backups().source();
+      LogSource source = ReplicaAdmin.of(group.hosted()).backups();
       out.write("KVPARTS1".getBytes(US_ASCII));
       for (Blob blob : wanted) {
         byte[] content = source.open(blob).readAllBytes();

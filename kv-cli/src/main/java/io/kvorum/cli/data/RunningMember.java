@@ -89,7 +89,7 @@ public final class RunningMember implements KeySpace {
 
   /** Adds a backup of all groups to a folder. */
   public Backup backup(Path folder, boolean needsMajority) {
-    return needsMajority ? cluster.backup(folder) : cluster.backupWithoutMajority(folder);
+    return cluster.backup(folder, needsMajority);
   }
 
   /** The additional group that was named; null for the first group and the sharded store. */

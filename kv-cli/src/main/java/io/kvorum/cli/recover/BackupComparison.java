@@ -38,20 +38,12 @@ record BackupComparison(PrintWriter out, Path dir, @Nullable String group, Recov
     }
     try {
       boolean isOfAll = BackupFiles.restoresAllGroups(folder);
-      boolean isNewer;
-      if (group != null) {
-        isNewer =
-            tell(group, isOfAll ? BackupFiles.ofGroup(folder, group) : folder, recovery.last());
-      } else {
-        isNewer = tell(null, isOfAll ? BackupFiles.ofFirstGroup(folder) : folder, recovery.last());
-        if (isOfAll) {
-          for (Map.Entry<String, LogPosition> additional : recovery.groups().entrySet()) {
-            isNewer |=
-                tell(
-                    additional.getKey(),
-                    BackupFiles.ofGroup(folder, additional.getKey()),
-                    additional.getValue());
-          }
+      boolean isNewer =
+          tell(group, isOfAll ? BackupFiles.ofGroup(folder, group) : folder, recovery.last());
+      if (isOfAll && group == null) {
+        for (Map.Entry<String, LogPosition> additional : recovery.groups().entrySet()) {
+          String name = additional.getKey();
+          isNewer |= tell(name, BackupFiles.ofGroup(folder, name), additional.getValue());
         }
       }
       if (isNewer) {

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
@@ -80,8 +81,25 @@ public final class CheckpointExport {
     void close();
   }
 
-  /** A checkpoint of this host, which is released when the result is closed. */
-  public static Source source(HeldCheckpoint held) throws IOException {
+  /** Retains the log after a checkpoint, until the hold is closed. */
+  public interface Hold extends AutoCloseable {
+
+    /** The log up to this index may be purged. To be called from time to time. */
+    void reached(long index);
+
+    @Override
+    void close();
+  }
+
+  /**
+   * A checkpoint of this host, which is released when the result is closed.
+   *
+   * @param beside opens a path that names no file of a checkpoint; empty for any other path
+   * @param whenClosed releases the content of those paths
+   */
+  public static Source source(
+      HeldCheckpoint held, Function<String, Optional<InputStream>> beside, Runnable whenClosed)
+      throws IOException {
     CheckpointManifest manifest = CheckpointManifest.read(held.dir());
     return new Source() {
       @Override
@@ -92,7 +110,10 @@ public final class CheckpointExport {
       @Override
       public InputStream open(String path) throws IOException {
         if (manifest.files().stream().noneMatch(file -> file.path().equals(path))) {
-          throw new InvalidArgumentException("the checkpoint has no file " + path);
+          return beside
+              .apply(path)
+              .orElseThrow(
+                  () -> new InvalidArgumentException("the checkpoint has no file " + path));
         }
         try {
           return Files.newInputStream(held.dir().resolve(path));
@@ -122,6 +143,7 @@ public final class CheckpointExport {
 
       @Override
       public void close() {
+        whenClosed.run();
         held.close();
       }
     };

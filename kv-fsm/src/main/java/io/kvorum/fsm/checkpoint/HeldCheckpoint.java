@@ -11,7 +11,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  *
  * <p>Thread-safe.
  */
-public final class HeldCheckpoint implements AutoCloseable {
+public final class HeldCheckpoint implements CheckpointExport.Hold {
 
   private final HeldCheckpoints all;
   private final String replica;
@@ -46,6 +46,7 @@ public final class HeldCheckpoint implements AutoCloseable {
    * The replica has everything up to this index. To be called from time to time with the same index
    * too: the call checks whether the disk still has room.
    */
+  @Override
   public void reached(long index) {
     reached = index;
     all.checkRoom();

@@ -2,10 +2,17 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.MvccStore;
 import io.kvorum.raft.internal.backup.folder.Folders;
+import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
+import io.kvorum.raft.internal.backup.format.RestorePlan;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoints;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -29,6 +36,20 @@ public record Backup(Path path, Commit last) {
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged or gone
    */
   public List<byte[]> lostKeys() {
-    return Folders.lostKeys(path);
+    if (!RestorePoint.areIn(path)) {
+      return BackupManifest.read(path).lostKeys();
+    }
+    try {
+      List<byte[]> keys = new ArrayList<>();
+      for (Path group :
+          new RestorePoints(path).newest(MvccStore.LATEST).timestamps(path).keySet()) {
+        new RestorePlan(group)
+            .base(MvccStore.LATEST, any -> {})
+            .ifPresent(newest -> keys.addAll(newest.lostKeys()));
+      }
+      return keys;
+    } catch (IOException e) {
+      throw Folders.unreadable(path, e);
+    }
   }
 }

@@ -3,19 +3,31 @@ package io.kvorum.raft.backup;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.raft.internal.backup.folder.FolderCheck;
+import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.backup.folder.Folders;
+import io.kvorum.raft.internal.backup.folder.Pruning;
+import io.kvorum.raft.internal.backup.format.BackupManifest;
+import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.check.StoreCheck;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lists, verifies and prunes a folder of backups. No replica is needed, and a replica may write
  * into the folder meanwhile. Any thread; each call blocks.
  */
 public final class BackupFolder {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupFolder.class);
 
   private BackupFolder() {}
 
@@ -30,7 +42,20 @@ public final class BackupFolder {
    * unreadable; {@link #verify} reports such a backup.
    */
   public static List<Backup> list(Path folder) {
-    return Folders.list(folder);
+    Preconditions.notNull(folder, "folder");
+    try {
+      List<Backup> backups = new ArrayList<>();
+      for (Path group : Folders.groups(folder)) {
+        RestorePlan plan = new RestorePlan(group);
+        plan.backups().forEach(note -> backups.add(note.backup()));
+        plan.damaged()
+            .values()
+            .forEach(why -> LOG.warn("skipping a damaged backup while listing backups: {}", why));
+      }
+      return backups;
+    } catch (IOException e) {
+      throw Folders.unreadable(folder, e);
+    }
   }
 
   /**
@@ -39,7 +64,14 @@ public final class BackupFolder {
    * @throws InvalidArgumentException if there are no backups
    */
   public static BackupReport verify(Path dir) {
-    return Folders.verify(dir);
+    if (!holdsBackups(dir)) {
+      throw new InvalidArgumentException("there is no backup in " + dir);
+    }
+    try {
+      return Folders.despitePruning(dir, () -> new FolderCheck().run(dir), BackupReport::isSound);
+    } catch (IOException e) {
+      throw Folders.unreadable(dir, e);
+    }
   }
 
   /**
@@ -50,7 +82,8 @@ public final class BackupFolder {
    *     or lost
    */
   public static StoreCheck.Report check(Path backup) {
-    return Folders.check(backup);
+    Preconditions.notNull(backup, "backup");
+    return BackupManifest.read(backup).check();
   }
 
   /**
@@ -66,7 +99,8 @@ public final class BackupFolder {
    * @throws StoreLockedException if a full backup is still being written after ten seconds
    */
   public static List<Path> prune(Path folder, int keep, Duration olderThan) {
-    return Folders.prune(folder, keep, olderThan, Scheduler.SYSTEM);
+    Preconditions.notNull(folder, "folder");
+    return new Pruning(keep, olderThan).run(folder, Scheduler.SYSTEM);
   }
 
   /**
@@ -83,6 +117,8 @@ public final class BackupFolder {
    * @throws StoreLockedException if a node is still writing into the folder after ten seconds
    */
   public static void assign(Path folder, UUID history) {
-    Folders.assign(folder, history, Scheduler.SYSTEM);
+    Preconditions.notNull(folder, "folder");
+    Preconditions.notNull(history, "history");
+    FolderOwner.assign(folder, history, Scheduler.SYSTEM);
   }
 }

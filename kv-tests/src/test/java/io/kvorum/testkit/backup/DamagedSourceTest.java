@@ -10,7 +10,7 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.BackupWriter;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.io.InputStream;
@@ -82,7 +82,7 @@ final class DamagedSourceTest {
           public void close() {}
         };
     assertThatThrownBy(
-            () -> Backups.write(checkpoint, target, Cancellation.NEVER, Scheduler.SYSTEM))
+            () -> BackupWriter.write(checkpoint, target, Cancellation.NEVER, Scheduler.SYSTEM))
         .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining(table.getFileName() + " is damaged: checksum mismatch");
     assertThat(Folders.find(target, ".*checkpoint.*")).isEmpty();

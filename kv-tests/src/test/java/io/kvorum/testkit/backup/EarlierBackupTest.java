@@ -103,12 +103,11 @@ class EarlierBackupTest {
     Path dir = Files.createTempDirectory(folder, "store");
     try (CheckpointableStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(
-              store,
-              BlobStore.open(source.resolveSibling("parts")),
-              source,
-              upTo,
-              source.resolveSibling("restoring"));
+          new Restore(
+                  store,
+                  BlobStore.open(source.resolveSibling("parts")),
+                  source.resolveSibling("restoring"))
+              .fill(source, upTo);
       assertThat(store.existsAt(LARGE, last.timestamp())).isTrue();
       byte[] value = store.getAt(NUMBER, last.timestamp());
       assertThat(value).isNotNull();

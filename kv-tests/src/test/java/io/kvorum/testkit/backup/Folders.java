@@ -59,12 +59,8 @@ final class Folders {
     try (CheckpointableStore store =
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
       Commit last =
-          Restore.fillFirst(
-                  store,
-                  BlobStore.open(dir.resolve("parts")),
-                  source,
-                  upTo,
-                  dir.resolve("restoring"))
+          new Restore(store, BlobStore.open(dir.resolve("parts")), dir.resolve("restoring"))
+              .fillFirst(source, upTo)
               .last();
       byte[] value = store.getAt(KEY, last.timestamp());
       return value == null ? "" : new String(value, UTF_8);

@@ -13,12 +13,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
+import io.kvorum.raft.internal.cluster.admin.RemoteCluster;
+import io.kvorum.raft.internal.net.tls.Dialling;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
@@ -26,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -93,6 +98,44 @@ class OldDiskTest {
     serve(in("old 40").peer("n1", address).cluster("second"), 0, "by choice");
     assertThat(BackupFolder.verify(backups()).problems()).isEmpty();
     assertThat(restored(backups(), LATEST)).isEqualTo("by choice");
+  }
+
+  @Test
+  void anOldDiskIsRefusedAfterItsLogWasPurgedAndTheCurrentOneIsNot() throws IOException {
+    loseCommits();
+    outgrowTheFolder("old");
+    outgrowTheFolder("disk");
+    try (KvNode old = start(in("old"));
+        RemoteCluster command = connect(old)) {
+      assertThatThrownBy(() -> command.backup(backups(), true)).hasMessageContaining("old copies");
+      assertThatThrownBy(() -> old.keepClusterBackups(backups(), SELDOM))
+          .hasMessageContaining("old copies");
+      assertThatThrownBy(() -> old.backup(backups())).hasMessageContaining("old copies");
+    }
+    serve(in("disk"), 0, "current");
+    assertThat(restored(backups(), LATEST)).isEqualTo("current");
+  }
+
+  private static RemoteCluster connect(KvNode node) {
+    List<String> at = node.members().values().stream().map(GroupMember::address).toList();
+    return new RemoteCluster(at, Dialling.PLAIN, PATIENCE, false, Scheduler.SYSTEM);
+  }
+
+  /** Runs without the folder, until both the log and the retention have left its commits behind. */
+  private void outgrowTheFolder(String dir) {
+    Duration retention = Duration.ofSeconds(1);
+    try (KvNode node = start(in(dir).checkpointBytes(1 << 20).retention(retention))) {
+      write(node, 40);
+      Commit beyond = put(node, "beyond the folder");
+      await()
+          .atMost(PATIENCE)
+          .until(() -> {
+            node.kv().put(new byte[] {1}, new byte[1 << 19]);
+            var _ = node.checkpoint(PATIENCE);
+            return node.logBacklog().firstIndex() > beyond.position().index()
+                && node.store().minRetainedTs() > beyond.timestamp();
+          });
+    }
   }
 
   @Test

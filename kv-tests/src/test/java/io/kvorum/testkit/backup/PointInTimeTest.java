@@ -154,12 +154,11 @@ class PointInTimeTest {
     Path dir = folder.resolve("restored" + number);
     try (CheckpointableStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(
-              store,
-              BlobStore.open(backups.resolveSibling("parts")),
-              backups,
-              moment,
-              backups.resolveSibling("restoring"));
+          new Restore(
+                  store,
+                  BlobStore.open(backups.resolveSibling("parts")),
+                  backups.resolveSibling("restoring"))
+              .fill(backups, moment);
       assertThat(last.timestamp()).isLessThanOrEqualTo(moment);
       Map<String, String> found = new TreeMap<>();
       for (KeyValue entry : store.scanAt(KeyRange.all(), 1_000, last.timestamp())) {

@@ -151,6 +151,34 @@ class WholeBackupTest {
   }
 
   @Test
+  void aGroupIsMissedThoughOnlyItsStoppedNodeHasSeenIt() {
+    try (LocalCluster cluster = cluster(3)) {
+      cluster.node("n1").transferLeadership("n1", PATIENCE);
+      add(cluster, "side", "n3").kv().put(KEY, KEY);
+      cluster.stop("n3");
+      KvNode node = cluster.restart("n2");
+      await().atMost(PATIENCE).until(() -> node.ready().isYes());
+
+      assertThatThrownBy(() -> node.backup(backups()))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContaining("group side");
+      try (BackupKeeper _ = keeper(node)) {
+        assertThat(BackupFolder.verify(backups()).problems())
+            .singleElement()
+            .asString()
+            .startsWith("group side is behind");
+      }
+
+      KvNode host = cluster.start("n3");
+      await().atMost(PATIENCE).until(() -> host.ready().isYes());
+      host.groups().remove("side", true);
+      cluster.stop("n3");
+      assertThat(BackupFolder.verify(node.backup(folder.resolve("single")).path()).problems())
+          .isEmpty();
+    }
+  }
+
+  @Test
   void aKeeperGoesOnWhileItsOwnReplicaOfAGroupHasNoMajority() {
     try (LocalCluster cluster = cluster(3)) {
       KvNode node = cluster.node("n1");

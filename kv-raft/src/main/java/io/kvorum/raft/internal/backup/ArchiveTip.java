@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
@@ -14,6 +13,7 @@ import io.kvorum.raft.internal.backup.format.LogListing;
 import io.kvorum.raft.internal.backup.format.LogRun;
 import io.kvorum.raft.internal.backup.format.Positions;
 import io.kvorum.raft.internal.backup.format.RestorePlan;
+import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +23,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Where the log files of a folder end, so that a writer can go on there.
@@ -84,9 +83,7 @@ record ArchiveTip(
         plan.walk(
             base.get(),
             (file, entry) -> {
-              if (cancel.isCancelled()) {
-                throw new CancelledException("the backup was aborted");
-              }
+              Stage.checkNotCancelled(cancel);
               needed.add(file.path());
               List<Path> blobFiles = BackupBlobs.files(file, BackupBlobs.wanted(entry));
               needed.addAll(blobFiles);
@@ -116,19 +113,14 @@ record ArchiveTip(
         .map(found -> new ArchiveTip(found, end.last(), open, commands.found, needed));
   }
 
-  private static final class LastCommand implements Consumer<LogReplay.Entry>, LogFile.Visitor {
+  private static final class LastCommand implements LogFile.Visitor {
     Optional<LogReplay.Entry> found = Optional.empty();
 
     @Override
-    public void accept(LogReplay.Entry entry) {
+    public boolean visit(LogFile file, LogReplay.Entry entry) {
       if (entry.command() != null) {
         found = Optional.of(entry);
       }
-    }
-
-    @Override
-    public boolean visit(LogFile file, LogReplay.Entry entry) {
-      accept(entry);
       return true;
     }
   }

@@ -17,6 +17,8 @@ import io.kvorum.raft.internal.backup.format.Positions;
 import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
+import io.kvorum.raft.internal.backup.storage.DiskStorage;
+import io.kvorum.raft.internal.backup.storage.FileAppender;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -63,13 +65,15 @@ final class ArchiveWriter implements AutoCloseable {
   private final Deque<Path> needed;
 
   private LogRun run;
-  private LogFile.Writer writer;
+  private LogFile file;
+  private FileAppender writer;
   private LogPosition last;
   private LogRun noted;
   private long notedNanos;
   private long unnotedBytes;
 
-  private ArchiveWriter(RestorePlan plan, ArchiveTip tip, Ticker ticker) throws IOException {
+  /** Continues the newest run. */
+  ArchiveWriter(RestorePlan plan, ArchiveTip tip, Ticker ticker) throws IOException {
     this.ticker = ticker;
     this.folder = plan.folder();
     this.needed = new ArrayDeque<>(tip.needed());
@@ -79,7 +83,7 @@ final class ArchiveWriter implements AutoCloseable {
     this.last = tip.last();
     this.listing = plan.listing();
     this.isInBucket = BackupStorage.isBucket(folder);
-    this.blobs = BlobIndex.ofNewest(folder);
+    this.blobs = new BlobIndex(folder, false);
     List<LogPosition> backups = listing.stream().map(RestorePlan::position).toList();
     boolean isNoted = plan.lastRun().equals(Optional.of(run));
     this.earlier =
@@ -102,10 +106,13 @@ final class ArchiveWriter implements AutoCloseable {
     if (!isNoted) {
       write(folder, earlier, run);
     }
-    this.writer =
-        open != null && open.end().version() == LogFile.VERSION
-            ? new LogFile.Writer(open.file(), open.end().bytes())
-            : LogFile.at(folder, last).create();
+    if (open != null && open.end().version() == LogFile.VERSION) {
+      this.file = open.file();
+      this.writer = DiskStorage.append(file.path(), open.end().bytes());
+    } else {
+      this.file = LogFile.at(folder, last);
+      this.writer = file.create();
+    }
   }
 
   /** Begins a run after a backup. */
@@ -115,11 +122,6 @@ final class ArchiveWriter implements AutoCloseable {
         new RestorePlan(folder, base.history()),
         new ArchiveTip(run, run.begin(), Optional.empty(), Optional.empty(), base.files()),
         ticker);
-  }
-
-  /** Continues the newest run. */
-  static ArchiveWriter resume(RestorePlan plan, ArchiveTip tip, Ticker ticker) throws IOException {
-    return new ArchiveWriter(plan, tip, ticker);
   }
 
   /** The last entry that was added. */
@@ -151,10 +153,10 @@ final class ArchiveWriter implements AutoCloseable {
   Optional<Path> lostFile() {
     int most = isInBucket ? 1 : FILES_PER_POLL;
     for (int i = Math.min(needed.size(), most); i > 0; i--) {
-      Path file = needed.remove();
-      needed.add(file);
-      if (!Files.exists(file)) {
-        return Optional.of(file);
+      Path next = needed.remove();
+      needed.add(next);
+      if (!Files.exists(next)) {
+        return Optional.of(next);
       }
     }
     return Optional.empty();
@@ -163,25 +165,25 @@ final class ArchiveWriter implements AutoCloseable {
   /** Adds the next entry with its blobs; false, without the entry, if a blob is on no replica. */
   boolean add(LogReplay.Entry entry, BackupBlobs.Source source, Cancellation cancel)
       throws IOException {
-    if (writer.isFull() || (fileBegins.contains(last) && !writer.file().begin().equals(last))) {
+    if (writer.isFull() || (fileBegins.contains(last) && !file.begin().equals(last))) {
       beginFile();
     }
-    Path directory = BackupBlobs.directory(writer.file());
+    Path directory = BackupBlobs.directory(file);
     Set<Blob> wanted = BackupBlobs.wanted(entry);
     if (!BackupBlobs.add(wanted, source, blobs, directory, cancel, ticker).isEmpty()) {
       return false;
     }
-    BackupBlobs.files(writer.file(), wanted).forEach(this::need);
+    BackupBlobs.files(file, wanted).forEach(this::need);
     wanted.forEach(blob -> blobs.add(blob, directory));
-    writer.add(entry);
+    unnotedBytes += LogFile.append(entry, writer);
     last = entry.position();
     return true;
   }
 
   /* A bucket loses its oldest objects first, to a lifecycle rule. */
-  private void need(Path file) {
+  private void need(Path path) {
     if (!isInBucket || needed.size() < MOST_NEEDED_OBJECTS) {
-      needed.add(file);
+      needed.add(path);
     }
   }
 
@@ -211,11 +213,11 @@ final class ArchiveWriter implements AutoCloseable {
   private void beginFile() throws IOException {
     writer.sync();
     writer.close();
-    if (!isInBucket || !writer.file().begin().equals(last)) {
-      need(writer.file().path());
+    if (!isInBucket || !file.begin().equals(last)) {
+      need(file.path());
     }
-    unnotedBytes += writer.bytes();
-    writer = LogFile.at(folder, last).create();
+    file = LogFile.at(folder, last);
+    writer = file.create();
   }
 
   private static void write(Path folder, List<LogRun> earlier, LogRun run) throws IOException {

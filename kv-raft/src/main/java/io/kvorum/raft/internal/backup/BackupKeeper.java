@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.backup;
 import static io.kvorum.raft.internal.backup.format.RestorePoint.FIRST;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
@@ -19,7 +18,6 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
-import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.backup.folder.Pruning;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
@@ -43,11 +41,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,14 +59,6 @@ import org.slf4j.LoggerFactory;
  */
 /** Runs the archiver of a cluster while this node is its keeper. Thread-safe. */
 public final class BackupKeeper extends ClusterBackup {
-
-  /** The limits of {@link Folders#prune}. */
-  public record Retention(int keep, Duration olderThan) {
-
-    public Retention {
-      Folders.checkLimits(keep, olderThan);
-    }
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupKeeper.class);
 
@@ -91,12 +83,9 @@ public final class BackupKeeper extends ClusterBackup {
   private static final Duration FOR_THE_BRIDGE = Duration.ofMinutes(1);
 
   /** The node of a keeper. Thread-safe. */
-  public interface Host {
+  public interface Host extends ClusterGroups {
     /** The replicas that can answer, by the name of their group; also that of the first group. */
-    Map<String, Backups> replicas();
-
-    /** The groups as a new archiver sees them. */
-    ClusterGroups groups();
+    Map<String, BackupSource> replicas();
 
     /** Whether the store has additional groups with routes, as far as the node knows. */
     boolean hasRoutedGroups();
@@ -106,22 +95,23 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   private final String node;
-  private final Backups first;
+  private final BackupSource first;
+  private final Supplier<Host> hosts;
   private final Host host;
   private final Path folder;
   private final Duration every;
-  private final @Nullable Retention retention;
+  private final @Nullable Pruning retention;
   private final Scheduler scheduler;
   private final Worker worker;
+  private final Progress rounds;
+  private final Progress prunes;
 
   /** Ends with the first comparison of the replicas and the folder, or when the start gives up. */
   private final CompletableFuture<Boolean> firstComparison = new CompletableFuture<>();
 
   private volatile @Nullable GroupsArchiver archiver;
-  private volatile @Nullable KvException problem;
   // Why this node has resigned. It stays until all is kept again, or another node is the keeper.
   private volatile @Nullable KvException lastingProblem;
-  private volatile @Nullable KvException pruningProblem;
   private volatile long listNanos;
   private volatile @Nullable Worker pruning; // the newest
 
@@ -141,15 +131,15 @@ public final class BackupKeeper extends ClusterBackup {
   /**
    * Checks the arguments, and asks no bucket.
    *
+   * @param hosts each archiver gets its own, because it may outlast its close
    * @param retention null: nothing is pruned
    */
   public BackupKeeper(
       String node,
-      Backups first,
-      Host host,
+      Supplier<Host> hosts,
       Path folder,
       Duration every,
-      @Nullable Retention retention,
+      @Nullable Pruning retention,
       Scheduler scheduler) {
     Preconditions.notNull(every, "every");
     if (every.compareTo(SHORTEST_INTERVAL) < 0) {
@@ -160,12 +150,17 @@ public final class BackupKeeper extends ClusterBackup {
       FolderOwner.checkKind(folder);
     }
     this.node = node;
-    this.first = first;
-    this.host = host;
+    this.hosts = hosts;
+    this.host = hosts.get();
+    this.first = Objects.requireNonNull(host.replicas().get(FIRST));
     this.folder = folder;
     this.every = every;
     this.retention = retention;
     this.scheduler = scheduler;
+    this.rounds =
+        new Progress(node, "continuous backup to " + folder + " is failing", folder, scheduler);
+    this.prunes =
+        new Progress(node, "could not prune the old backups in " + folder, folder, scheduler);
     this.candidateNanos = scheduler.nanos();
     this.bridgeEnd = scheduler.passed();
     this.worker = scheduler.worker("kvorum-" + node + "-backup-keeper", this::run);
@@ -182,7 +177,7 @@ public final class BackupKeeper extends ClusterBackup {
   public void start(Duration timeout) {
     Deadline deadline = scheduler.deadline(timeout).atMost(CHECK_MILLIS);
     checkOwner(deadline);
-    first.expect();
+    first.age().expect();
     worker.start();
     try {
       var _ =
@@ -203,12 +198,11 @@ public final class BackupKeeper extends ClusterBackup {
                 scheduler.completeOnTimeout(
                     reading, Optional.empty(), deadline.remainingMillis(), TimeUnit.MILLISECONDS))
             .orElse(null);
-    BackupSource source = first.source();
     while (plan != null && plan.histories().owner().isPresent()) {
-      boolean isCurrent = source.isReady();
-      Lineage lineage = source.lineage();
+      boolean isCurrent = first.isReady();
+      Lineage lineage = first.lineage();
       try {
-        FolderOwner.checkNotOutdated(plan, lineage, source.applied());
+        FolderOwner.checkNotOutdated(plan, lineage, first.applied());
         return;
       } catch (InvalidArgumentException e) {
         // A replica that is catching up may still learn of the owner's history.
@@ -254,10 +248,11 @@ public final class BackupKeeper extends ClusterBackup {
 
   @Override
   public Optional<KvException> problem() {
-    return Optional.ofNullable(problem)
+    return rounds
+        .failure()
         .or(() -> Optional.ofNullable(archiver).flatMap(GroupsArchiver::problem))
         .or(() -> Optional.ofNullable(lastingProblem))
-        .or(() -> Optional.ofNullable(pruningProblem));
+        .or(prunes::failure);
   }
 
   /** See {@link io.kvorum.raft.KvNode#backupStatus}. */
@@ -273,10 +268,9 @@ public final class BackupKeeper extends ClusterBackup {
       try {
         round();
       } catch (IOException | RuntimeException e) {
-        if (problem == null && !worker.isStopping()) {
-          LOG.warn("{}: continuous backup to {} is failing: {}", node, folder, DiskError.reason(e));
+        if (!worker.isStopping()) {
+          rounds.fail(e);
         }
-        problem = known(e);
       }
       boolean savesRequests = isStandingBy && BackupStorage.isBucket(folder);
       worker.rest(savesRequests ? 2 * ROUND_SECONDS : ROUND_SECONDS, TimeUnit.SECONDS);
@@ -284,18 +278,11 @@ public final class BackupKeeper extends ClusterBackup {
     resign("this node is stopping");
   }
 
-  private KvException known(Exception e) {
-    return e instanceof KvException known
-        ? known
-        : new KvException(
-            "continuous backup to " + folder + " is failing: " + DiskError.reason(e), e);
-  }
-
   private void round() throws IOException {
     if (!compare()) {
       return;
     }
-    boolean isReady = first.source().isReady();
+    boolean isReady = first.isReady();
     long now = scheduler.nanos();
     readyNanos = isReady ? now : readyNanos;
     if (lock == null && isReady && now - candidateNanos >= 0) {
@@ -321,9 +308,9 @@ public final class BackupKeeper extends ClusterBackup {
    */
   private boolean compare() throws IOException {
     try {
-      for (Map.Entry<String, Backups> replica : host.replicas().entrySet()) {
+      for (Map.Entry<String, BackupSource> replica : host.replicas().entrySet()) {
         String name = replica.getKey();
-        BackupSource source = replica.getValue().source();
+        BackupSource source = replica.getValue();
         if (!compared.contains(name) && (name.equals(FIRST) || source.isReady())) {
           Path own = RestorePoints.current(folder, name);
           RestorePlan plan = new RestorePlan(own, HistoryName.of(source.lineage()));
@@ -341,21 +328,22 @@ public final class BackupKeeper extends ClusterBackup {
   }
 
   private boolean passes(RestorePlan plan, BackupSource source) throws IOException {
-    Deadline deadline = scheduler.deadline(Duration.ofMillis(CHECK_MILLIS));
-    InvalidArgumentException refusal;
     try {
-      refusal = LostCommits.find(plan, source, () -> source.catchUp(deadline)).orElse(null);
+      if (!LostCommits.isReached(plan, source)) {
+        source.catchUp(scheduler.deadline(Duration.ofMillis(CHECK_MILLIS)));
+      }
+      LostCommits.check(plan, source);
+      return true;
     } catch (UnavailableException | OutcomeUnknownException e) {
       return false; // the group has no majority yet
-    }
-    if (refusal != null) {
+    } catch (InvalidArgumentException refusal) {
       worker.stop();
-      problem = known(refusal);
+      rounds.fail(refusal, false);
       if (!firstComparison.completeExceptionally(refusal)) {
         host.fail(new StoreFailedException(String.valueOf(refusal.getMessage()), refusal));
       }
+      return false;
     }
-    return refusal == null;
   }
 
   /** The lock that makes its holder the folder's keeper; null if another writer has it. */
@@ -399,8 +387,8 @@ public final class BackupKeeper extends ClusterBackup {
       try {
         archive();
       } catch (IOException | RuntimeException e) {
-        resign("this node cannot start the backup"); // a node of another cluster must not keep the
-        // owner out
+        // A node of another cluster must not keep the owner out.
+        resign("this node cannot start the backup");
         throw e;
       }
     } else if (running.commitsProblem().isEmpty()) {
@@ -420,21 +408,20 @@ public final class BackupKeeper extends ClusterBackup {
     } else if (!BackupStorage.isBucket(folder) && readRuns().isEmpty()) {
       listNanos = scheduler.nanos();
     }
-    problem = null;
+    rounds.clear();
   }
 
   private void archive() throws IOException {
     FolderOwner.checkKind(folder);
-    BackupSource source = first.source();
     RestorePlan plan =
-        new RestorePlan(RestorePoints.current(folder, FIRST), HistoryName.of(source.lineage()));
-    FolderOwner.checkHistory(plan, source.lineage(), source.applied());
+        new RestorePlan(RestorePoints.current(folder, FIRST), HistoryName.of(first.lineage()));
+    FolderOwner.checkHistory(plan, first.lineage(), first.applied());
     // Log files at the top, from release 0.11, go on until the new layout has a restore point.
     if (plan.folder().equals(folder) && !plan.runs().isEmpty() && !host.hasRoutedGroups()) {
-      bridge = first.bridge(folder);
+      bridge = new LogArchiver(node, first, folder, null, first::restores, scheduler).start();
       bridgeEnd = scheduler.deadline(FOR_THE_BRIDGE);
     }
-    GroupsArchiver begun = new GroupsArchiver(node, host.groups(), folder, every, scheduler);
+    GroupsArchiver begun = new GroupsArchiver(node, hosts.get(), folder, every, scheduler);
     begun.start();
     archiver = begun;
     LOG.info("{}: this node is now the backup keeper and will back up to {}", node, folder);
@@ -451,14 +438,13 @@ public final class BackupKeeper extends ClusterBackup {
   /* The age of a node that stands by is that of the folder, so it rises without a keeper too. */
   private void observe(boolean isReady) throws IOException {
     Instant now = scheduler.now();
-    BackupSource source = first.source();
-    Commit applied = source.applied();
+    Commit applied = first.applied();
     List<LogRun> runs = readRuns();
     if (runs.isEmpty()) {
       return;
     }
     LogRun newest = runs.get(runs.size() - 1);
-    if (!newest.history().equals(HistoryName.of(source.lineage()))) {
+    if (!newest.history().equals(HistoryName.of(first.lineage()))) {
       if (!isReady) {
         return; // a node that joins has no history yet
       }
@@ -471,10 +457,10 @@ public final class BackupKeeper extends ClusterBackup {
       long kept = newest.end().timestamp();
       first.restores(isReady && kept >= applied.timestamp() ? now : CommitTimes.time(kept));
     }
-    Map<String, Backups> replicas = host.replicas();
+    Map<String, BackupSource> replicas = host.replicas();
     long point = isByPoints || replicas.size() > 1 ? RestorePoints.newestTimestamp(folder) : 0;
     if (point > seenMoment) {
-      for (Map.Entry<String, Backups> replica : replicas.entrySet()) {
+      for (Map.Entry<String, BackupSource> replica : replicas.entrySet()) {
         List<LogRun> own = readRuns(RestorePoint.of(folder, replica.getKey()));
         if (!own.isEmpty()) {
           long end = replica.getKey().equals(FIRST) ? point : own.getLast().end().timestamp();
@@ -483,7 +469,7 @@ public final class BackupKeeper extends ClusterBackup {
       }
       seenMoment = point;
     }
-    problem = null;
+    rounds.clear();
   }
 
   /* A folder that is away may come back, but an empty one restores nothing. */
@@ -492,9 +478,9 @@ public final class BackupKeeper extends ClusterBackup {
     if (runs.isEmpty()) {
       runs = readRuns(folder); // of a keeper of release 0.11
     }
-    if (runs.isEmpty() && first.knowsAge() && Files.isDirectory(folder)) {
-      first.lost();
-      first.setOldest(0);
+    if (runs.isEmpty() && first.age().isKnown() && Files.isDirectory(folder)) {
+      first.age().lost();
+      first.age().setOldest(0);
       seenMoment = 0;
     }
     return runs;
@@ -513,17 +499,19 @@ public final class BackupKeeper extends ClusterBackup {
         if (RestorePoint.areIn(folder)) {
           backups.addAll(new RestorePlan(RestorePoint.ofFirst(folder)).backups());
         }
-        first.setOldest(backups.stream().mapToLong(BackupManifest::timestamp).min().orElse(0));
+        first
+            .age()
+            .setOldest(backups.stream().mapToLong(BackupManifest::timestamp).min().orElse(0));
       } catch (IOException | KvException e) {
         LOG.debug("{}: cannot list the backups in {}", node, folder, e);
-        first.setOldest(0);
+        first.age().setOldest(0);
       }
     }
   }
 
   /* In a thread of its own: verifying the oldest backup that stays may take hours. */
   private void pruneIfDue() {
-    Retention limits = retention;
+    Pruning limits = retention;
     if (limits != null && hasPruningEnded(0) && scheduler.nanos() - pruneNanos >= 0) {
       pruneNanos = scheduler.nanos() + Math.min(PRUNE_NANOS, TimeUnit.NANOSECONDS.convert(every));
       Worker next = scheduler.worker("kvorum-" + node + "-backup-pruning", () -> prune(limits));
@@ -537,31 +525,21 @@ public final class BackupKeeper extends ClusterBackup {
     return newest == null || newest.awaitEnd(waitSeconds, TimeUnit.SECONDS);
   }
 
-  private void prune(Retention limits) {
+  private void prune(Pruning limits) {
     try {
-      long since = Folders.since(limits.olderThan(), scheduler);
-      if (pruningProblem != null || Pruning.isDue(folder, limits.keep(), since)) {
-        Folders.prune(folder, limits.keep(), limits.olderThan(), scheduler)
+      if (prunes.failure().isPresent() || limits.isDue(folder, scheduler)) {
+        limits
+            .run(folder, scheduler)
             .forEach(backup -> LOG.info("{}: deleted the old backup {}", node, backup));
       }
       listNanos = scheduler.nanos();
-      pruningProblem = null;
+      prunes.clear();
     } catch (StoreLockedException e) {
       LOG.debug("{}: pruning of {} is postponed until the running backup finishes", node, folder);
     } catch (IOException | RuntimeException e) {
       if (isKeeper()) {
-        LOG.warn(
-            "{}: could not prune the old backups in {}: {}", node, folder, DiskError.reason(e));
-        pruningProblem = known(e);
+        prunes.fail(e, true);
       }
-    }
-  }
-
-  private void closeArchiver() {
-    try (LogArchiver _ = bridge) {
-      Optional.ofNullable(archiver).ifPresent(GroupsArchiver::close);
-      archiver = null;
-      bridge = null;
     }
   }
 
@@ -569,14 +547,18 @@ public final class BackupKeeper extends ClusterBackup {
     if (isKeeper()) {
       LOG.info("{}: stepping down as backup keeper for folder {} because {}", node, folder, why);
     }
-    try (BackupStorage.Lock held = lock) {
-      closeArchiver();
+    try (BackupStorage.Lock _ = lock;
+        LogArchiver _ = bridge;
+        GroupsArchiver _ = archiver) {
+      // Closed in turn.
     } catch (IOException e) {
       LOG.debug("{}: closing {}", node, folder, e);
     } finally {
+      archiver = null;
+      bridge = null;
       lock = null;
-      pruningProblem = null;
-      first.setOldest(0);
+      prunes.clear();
+      first.age().setOldest(0);
       candidateNanos = scheduler.nanos() + SITTING_OUT_NANOS;
     }
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
@@ -22,8 +23,8 @@ import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.backup.storage.ObjectStorage;
+import io.kvorum.raft.internal.backup.storage.Scratch;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.DurableFiles;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.rocks.StoredRecords;
@@ -37,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adds one full backup to a folder. */
-final class BackupWriter implements CheckpointExport.Note {
+public final class BackupWriter implements CheckpointExport.Note {
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupWriter.class);
 
@@ -50,7 +51,7 @@ final class BackupWriter implements CheckpointExport.Note {
   private long timestamp;
   private Set<Blob> lost = Set.of();
 
-  BackupWriter(
+  private BackupWriter(
       CheckpointExport.Source checkpoint, Path folder, Cancellation cancel, Ticker ticker) {
     this.checkpoint = checkpoint;
     this.folder = folder;
@@ -58,7 +59,24 @@ final class BackupWriter implements CheckpointExport.Note {
     this.ticker = ticker;
   }
 
-  Backup write() throws IOException {
+  /**
+   * Writes a checkpoint into its group's folder, durably on return, and releases the checkpoint.
+   */
+  public static Backup write(
+      CheckpointExport.Source checkpoint, Path folder, Cancellation cancel, Ticker ticker) {
+    try (checkpoint) {
+      return new BackupWriter(checkpoint, folder, cancel, ticker).write();
+    } catch (IOException e) {
+      throw notWritten(folder, e);
+    }
+  }
+
+  static KvException notWritten(Path folder, IOException e) {
+    return new KvException(
+        "the backup was not written to " + folder + ": " + DiskError.reason(e), e);
+  }
+
+  private Backup write() throws IOException {
     BackupStorage storage = BackupStorage.of(folder);
     storage.create(folder);
     try (BackupStorage.Lock lock = storage.lock(folder)) {
@@ -89,11 +107,8 @@ final class BackupWriter implements CheckpointExport.Note {
     if (own.isPresent()) {
       return upload(bucket, own.get());
     }
-    Path scratch = BackupManifest.scratch();
-    try {
-      return upload(bucket, copy(scratch, any -> new byte[0]));
-    } finally {
-      DurableFiles.deleteTree(scratch);
+    try (Scratch scratch = Scratch.temporary()) {
+      return upload(bucket, copy(scratch.directory(), any -> new byte[0]));
     }
   }
 
@@ -152,7 +167,7 @@ final class BackupWriter implements CheckpointExport.Note {
         BackupBlobs.add(
             wanted,
             blob -> checkpoint.open(BackupBlobs.path(blob)),
-            new BlobIndex(folder),
+            new BlobIndex(folder, true),
             BackupBlobs.directory(backup),
             cancel,
             ticker);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
@@ -24,9 +25,8 @@ public interface ClusterGroups {
   record Census(Set<String> routed, Set<String> apart, Set<String> omitted, boolean isComplete) {
 
     /**
-     * The additional groups that a backup must hold. Only its replicas know of a group that was
-     * added by hand, so no group of the folder's last restore point drops out while a node is
-     * silent.
+     * The additional groups that a backup must hold. A silent node may not have noted its groups,
+     * so no group of the folder's last restore point drops out meanwhile.
      */
     SortedSet<String> wanted(Optional<RestorePoint> last) {
       SortedSet<String> names = new TreeSet<>();
@@ -46,13 +46,18 @@ public interface ClusterGroups {
   Census census();
 
   /** The additional groups that this process knows without asking. */
-  Set<String> known();
+  default Set<String> known() {
+    return hosted();
+  }
 
   /** The additional groups that have a replica on the asked node. */
   Set<String> hosted();
 
   /** The source of a group, or of {@link RestorePoint#FIRST}. It stays the same while it works. */
-  Archivable get(String name);
+  LogSource get(String name);
+
+  /** A new checkpoint of the asked node's replica of a group; empty if it has none that runs. */
+  Optional<CheckpointExport.Source> ownCheckpoint(String name);
 
   /** The timeout of calls. */
   Duration timeout();

@@ -5,7 +5,6 @@ import static io.kvorum.raft.internal.backup.format.RestorePoint.FIRST;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
-import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
@@ -47,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * is archived up to it. (2) A group without routes that fails is noted as behind, and holds back no
  * other group. (3) A first group without additional groups gets no write from here.
  */
-final class GroupsArchiver {
+final class GroupsArchiver implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
 
@@ -64,17 +63,14 @@ final class GroupsArchiver {
   private final Scheduler scheduler;
   private final Worker worker;
   private final Progress progress;
-  private final Map<String, Kept> kept = new ConcurrentSkipListMap<>();
+  private final Map<String, LogArchiver> kept = new ConcurrentSkipListMap<>();
 
   // Written by one thread.
   private volatile Optional<RestorePoint> last = Optional.empty(); // of the folder
   private volatile Set<String> routed = Set.of();
   private volatile boolean hasBegun;
-  private volatile @Nullable KvException problem;
   private volatile SortedMap<String, RuntimeException> behind = new TreeMap<>();
   private Set<String> omitted = Set.of();
-
-  private record Kept(Archivable group, LogArchiver archiver) {}
 
   /** The caller has checked that the folder is this store's. */
   GroupsArchiver(
@@ -84,7 +80,8 @@ final class GroupsArchiver {
     this.folder = folder;
     this.every = every;
     this.scheduler = scheduler;
-    this.progress = new Progress(folder, scheduler);
+    this.progress =
+        new Progress(node, "the backup to " + folder + " is failing", folder, scheduler);
     this.worker = scheduler.worker("kvorum-" + node + "-backup", Stage.observed(this::run));
   }
 
@@ -106,35 +103,37 @@ final class GroupsArchiver {
 
   /** The {@link #problem}, unless it concerns only full backups, or a group without routes. */
   Optional<KvException> commitsProblem() {
-    return Optional.ofNullable(problem)
-        .or(progress::stall)
+    return progress
+        .problem()
         .or(() ->
             kept.entrySet().stream()
                 .filter(group -> isOfStore(group.getKey()))
-                .flatMap(group -> group.getValue().archiver().commitsProblem().stream())
+                .flatMap(group -> group.getValue().commitsProblem().stream())
                 .findFirst());
   }
 
   /** The age of the newest full backup, in the group in which it is highest. */
   Optional<Duration> fullBackupAge() {
-    return archivers().flatMap(group -> group.fullBackupAge().stream()).max(Duration::compareTo);
+    return archivers()
+        .flatMap(group -> group.fullBackups().age().stream())
+        .max(Duration::compareTo);
   }
 
   /** Whether a group should have another full backup by now. */
   boolean isBackupDue() {
-    return archivers().anyMatch(LogArchiver::isBackupDue);
+    return archivers().anyMatch(group -> group.fullBackups().isDue());
   }
 
   /** Whether this has begun a group with a full backup, because its log could not be continued. */
   boolean hasBackedUp(String name) {
-    return kept.containsKey(name) && kept(name).archiver().hasBackedUp();
+    return kept.containsKey(name) && kept(name).hasBackedUp();
   }
 
   private Stream<LogArchiver> archivers() {
-    return kept.values().stream().map(Kept::archiver);
+    return kept.values().stream();
   }
 
-  private Kept kept(String name) {
+  private LogArchiver kept(String name) {
     return Objects.requireNonNull(kept.get(name));
   }
 
@@ -153,22 +152,22 @@ final class GroupsArchiver {
           Set<String> before = behind.keySet();
           RestorePoint point = record(groups.timeout(), worker::isStopping);
           due = scheduler.deadline(before.containsAll(point.behind()) ? BETWEEN_POINTS : AGAIN);
-          problem = null;
+          progress.clear();
         }
       } catch (IOException | RuntimeException e) {
         if (!worker.isStopping()) {
-          tell(e);
+          progress.fail(e);
         }
         due = scheduler.deadline(AGAIN);
       }
       worker.rest(1, TimeUnit.SECONDS);
     }
     try {
-      if (kept.containsKey(FIRST) && kept(FIRST).archiver().hasNoted(LogPosition.NONE)) {
+      if (kept.containsKey(FIRST) && kept(FIRST).hasNoted(LogPosition.NONE)) {
         var _ = record(LAST_POINT.dividedBy(2), scheduler.deadline(LAST_POINT)::hasPassed);
       }
     } catch (IOException | RuntimeException e) {
-      tell(e);
+      progress.fail(e);
     }
     letGo();
   }
@@ -181,16 +180,6 @@ final class GroupsArchiver {
         archivers().map(group -> group.commitsProblem().isPresent()).toList());
   }
 
-  private void tell(Exception e) {
-    if (problem == null) {
-      LOG.warn("{}: the backup to {} is failing: {}", node, folder, DiskError.reason(e));
-    }
-    problem =
-        e instanceof KvException known
-            ? known
-            : new KvException("the backup to " + folder + " is failing: " + DiskError.reason(e), e);
-  }
-
   /**
    * Archives all groups up to now, and records that restore point; durable on return. One thread at
    * a time.
@@ -198,13 +187,13 @@ final class GroupsArchiver {
    * @param timeout for a group's majority to answer
    * @throws KvException if the first group or a group with routes fails
    */
-  RestorePoint record(Duration timeout, Cancellation cancel) throws IOException {
+  private RestorePoint record(Duration timeout, Cancellation cancel) throws IOException {
     for (int tries = 0; tries < MOST_TRIES; tries++) {
       // The first group comes first: it finds out whether the folder is that of another store.
       keep(FIRST);
       await(FIRST, LogPosition.NONE, cancel);
       Instant now = scheduler.now();
-      long firstTs = groups.get(FIRST).source().applied().timestamp();
+      long firstTs = groups.get(FIRST).applied().timestamp();
       if (last.isEmpty() || !RestorePoints.isNewest(folder, last.get())) {
         last = RestorePoints.last(folder);
       }
@@ -213,7 +202,7 @@ final class GroupsArchiver {
       SortedSet<String> names = census.wanted(last);
       for (String name : List.copyOf(kept.keySet())) {
         if (!name.equals(FIRST) && !names.contains(name)) {
-          Objects.requireNonNull(kept.remove(name)).archiver().close();
+          Objects.requireNonNull(kept.remove(name)).close();
         }
       }
 
@@ -226,7 +215,7 @@ final class GroupsArchiver {
         if (!isAlone) {
           point.timestamps().keySet().stream()
               .filter(name -> !failed.containsKey(name))
-              .forEach(name -> kept(name).group().restores(now));
+              .forEach(name -> kept(name).source().restores(now));
         }
         hasBegun = true;
         return last.orElseThrow();
@@ -245,11 +234,13 @@ final class GroupsArchiver {
         null);
   }
 
-  /** Throws if the last restore point has a group that is behind. */
-  void checkComplete() {
+  /** As {@link #record}, but throws if a group is behind. Only without {@link #start}. */
+  RestorePoint recordComplete(Cancellation cancel) throws IOException {
+    RestorePoint point = record(groups.timeout(), cancel);
     if (!behind.isEmpty()) {
       throw lost(behind.firstEntry());
     }
+    return point;
   }
 
   /* Null if a group with routes has failed. */
@@ -288,7 +279,7 @@ final class GroupsArchiver {
             answers.put(
                 name,
                 CompletableFuture.completedFuture(name)
-                    .thenCompose(same -> groups.get(name).source().newest(deadline))));
+                    .thenCompose(same -> groups.get(name).newest(deadline))));
     return answers;
   }
 
@@ -308,14 +299,14 @@ final class GroupsArchiver {
             failed,
             cancel,
             () -> {
-              LogSource source = kept(name).group().source();
-              await(name, awaitApplied(source, ts, scheduler.deadline(timeout)), cancel);
+              LogSource source = kept(name).source();
+              await(name, source.awaitApplied(ts, scheduler.deadline(timeout)), cancel);
             }));
     return timestamps.entrySet().stream()
         .allMatch(group ->
             failed.containsKey(group.getKey())
                 ? point.apart().contains(group.getKey())
-                : kept(group.getKey()).archiver().reachesBackTo(group.getValue()));
+                : kept(group.getKey()).reachesBackTo(group.getValue()));
   }
 
   /* If the first group fails, this node may be the one that is cut off. */
@@ -338,12 +329,12 @@ final class GroupsArchiver {
   }
 
   private void keep(String name) {
-    Archivable group = groups.get(name);
-    Kept before = kept.get(name);
-    if (before != null && before.group().equals(group) && !before.archiver().isClosed()) {
+    LogSource group = groups.get(name);
+    LogArchiver before = kept.get(name);
+    if (before != null && before.source().equals(group) && !before.isClosed()) {
       return;
     } else if (before != null) { // its replica has come or gone
-      before.archiver().close();
+      before.close();
     }
     Consumer<Instant> whenKept =
         time -> {
@@ -351,24 +342,12 @@ final class GroupsArchiver {
             group.restores(time);
           }
         };
-    kept.put(name, new Kept(group, group.archive(RestorePoint.of(folder, name), every, whenKept)));
-  }
-
-  /** A position at which a group has applied everything up to a timestamp. */
-  static LogPosition awaitApplied(LogSource source, long ts, Deadline deadline) {
-    while (true) {
-      Commit applied = source.applied();
-      if (applied.timestamp() >= ts) {
-        return applied.position();
-      } else if (deadline.hasPassed()) {
-        throw new UnavailableException("timed out waiting for a replica to catch up", null);
-      }
-      deadline.ticker().pause(POLL_NANOS, "during a backup");
-    }
+    Path own = RestorePoint.of(folder, name);
+    kept.put(name, new LogArchiver(node, group, own, every, whenKept, scheduler).start());
   }
 
   private void await(String name, LogPosition position, Cancellation cancel) {
-    LogArchiver group = kept(name).archiver();
+    LogArchiver group = kept(name);
     while (!group.hasNoted(position)) {
       Optional<KvException> failure = group.commitsFailure();
       if (failure.isPresent()) {
@@ -414,16 +393,18 @@ final class GroupsArchiver {
     behind = failed;
   }
 
-  /** Releases the folder. For a caller of {@link #record}, which has not called {@link #start}. */
-  void letGo() {
+  private void letGo() {
     archivers().forEach(LogArchiver::stop);
     archivers().forEach(LogArchiver::close);
     kept.clear();
   }
 
-  /** Ends what {@link #start} has begun. Idempotent. */
-  void close() {
+  /** Releases the folder. Idempotent. */
+  @Override
+  public void close() {
     worker.stop();
-    var _ = worker.awaitEnd(1, TimeUnit.MINUTES);
+    if (worker.awaitEnd(1, TimeUnit.MINUTES)) { // or else the worker does it later
+      letGo();
+    }
   }
 }

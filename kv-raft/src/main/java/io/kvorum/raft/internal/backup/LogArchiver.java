@@ -4,13 +4,12 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
-import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.checkpoint.CheckpointExport.Hold;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
@@ -73,7 +72,6 @@ public final class LogArchiver implements AutoCloseable {
   private final Progress progress;
   private final boolean isBridge;
   private final Consumer<Instant> whenKept;
-  private final Consumer<LogArchiver> whenClosed;
   private final Worker worker;
   private final Scheduler scheduler;
   private final long intervalNanos;
@@ -83,7 +81,6 @@ public final class LogArchiver implements AutoCloseable {
   private volatile LogPosition reached = LogPosition.NONE;
   private volatile LogPosition noted = LogPosition.NONE;
   private volatile long sinceTs; // set before a position of its run is reached
-  private volatile @Nullable KvException problem;
   private volatile boolean isAbandoned;
   private volatile boolean hasBackedUp;
 
@@ -94,18 +91,19 @@ public final class LogArchiver implements AutoCloseable {
   private boolean hasLostFile;
   private int failedBackups;
   private @Nullable ArchiveWriter log;
-  private LogSource.@Nullable Hold held;
+  private @Nullable Hold held;
 
   /**
-   * @param every null for a {@link Backups#bridge}
+   * @param every the interval of full backups. Null for a bridge, which continues the log files as
+   *     far as that needs no full backup, and no new routes
+   * @param whenKept is told each time up to which the folder holds the group
    */
-  LogArchiver(
+  public LogArchiver(
       String replica,
       LogSource source,
       Path folder,
       @Nullable Duration every,
       Consumer<Instant> whenKept,
-      Consumer<LogArchiver> whenClosed,
       Scheduler scheduler) {
     this.replica = replica;
     this.source = source;
@@ -119,7 +117,7 @@ public final class LogArchiver implements AutoCloseable {
             Objects.requireNonNullElse(every, NEVER),
             this::isBrokenOff,
             scheduler);
-    this.progress = new Progress(folder, scheduler);
+    this.progress = new Progress(replica, "cannot archive commits in " + folder, folder, scheduler);
     this.intervalNanos =
         BackupStorage.of(folder) instanceof ObjectStorage bucket
             ? bucket.commitInterval().toNanos()
@@ -127,21 +125,22 @@ public final class LogArchiver implements AutoCloseable {
     this.committedNanos = scheduler.nanos() - intervalNanos;
     this.isBridge = every == null;
     this.whenKept = whenKept;
-    this.whenClosed = whenClosed;
     this.worker = scheduler.worker("kvorum-" + replica + "-backup", Stage.observed(this::run));
   }
 
-  /** Begins to archive a group of other nodes. */
-  public static LogArchiver ofRemote(
-      String node, LogSource source, Path folder, Duration every, Scheduler scheduler) {
-    LogArchiver kept =
-        new LogArchiver(node, source, folder, every, time -> {}, one -> {}, scheduler);
-    kept.start();
-    return kept;
+  /** Begins to archive, and returns this. */
+  public LogArchiver start() {
+    source.attach(this);
+    worker.start();
+    return this;
   }
 
-  void start() {
-    worker.start();
+  LogSource source() {
+    return source;
+  }
+
+  RegularBackups fullBackups() {
+    return regular;
   }
 
   /** The last entry that is durable in the folder; {@code NONE} if its files were lost. */
@@ -151,12 +150,12 @@ public final class LogArchiver implements AutoCloseable {
 
   /** Why no commits are copied at the moment, or else why the last full backup has failed. */
   public Optional<KvException> problem() {
-    return commitsProblem().or(regular::problem).or(regular.progress()::stall);
+    return commitsProblem().or(regular.progress()::problem);
   }
 
   /** The {@link #problem}, unless it concerns only the regular full backups. */
   Optional<KvException> commitsProblem() {
-    return Optional.ofNullable(problem).or(progress::stall);
+    return progress.problem();
   }
 
   /** Whether the noted end has reached a position. If not, the next round waits for no interval. */
@@ -168,10 +167,6 @@ public final class LogArchiver implements AutoCloseable {
       isAwaited.set(true);
     }
     return has;
-  }
-
-  Optional<Duration> fullBackupAge() {
-    return regular.age();
   }
 
   /** How often it has judged the folder anew, as after a gap or a new full backup. */
@@ -191,15 +186,10 @@ public final class LogArchiver implements AutoCloseable {
 
   /** A reason to stop waiting for commits to be archived. */
   Optional<KvException> commitsFailure() {
-    return Optional.ofNullable(problem).or(() -> progress.stall(HUNG));
+    return progress.failure().or(() -> progress.stall(HUNG));
   }
 
-  /** Whether a full backup should be there by now, and is still missing. */
-  boolean isBackupDue() {
-    return regular.isDue();
-  }
-
-  boolean isClosed() {
+  public boolean isClosed() {
     return worker.isStopping();
   }
 
@@ -214,13 +204,13 @@ public final class LogArchiver implements AutoCloseable {
       int failedBefore = failedBackups;
       try {
         follow();
-        if (problem != null) {
+        if (progress.failure().isPresent()) {
           LOG.info("{}: archiving of commits to {} has resumed", replica, folder);
-          problem = null;
+          progress.clear();
         }
       } catch (IOException | RuntimeException e) {
         if (!isClosed()) {
-          tell(e);
+          progress.fail(e);
         }
         letGo();
         // A full backup that fails again has sent files; but no commit is kept during the pause.
@@ -236,7 +226,7 @@ public final class LogArchiver implements AutoCloseable {
         follow(); // the entries applied before the close
       }
     } catch (IOException | RuntimeException e) {
-      tell(e);
+      progress.fail(e);
     }
     regular.breakOff();
     letGo();
@@ -253,7 +243,7 @@ public final class LogArchiver implements AutoCloseable {
     current.note(isUrgent);
     noted = current.noted().end().position();
     reached = end;
-    LogSource.Hold behind = held;
+    Hold behind = held;
     if (behind != null) {
       behind.reached(end.index());
     }
@@ -370,14 +360,15 @@ public final class LogArchiver implements AutoCloseable {
     return begun;
   }
 
-  /* Resumes at the end of the log files if the log continues there; otherwise takes a full backup.
-   * */
+  /* Resumes at the end of the log files if the log continues there, or takes a full backup. */
   private ArchiveWriter begin() throws IOException {
     HistoryName history = HistoryName.of(source.lineage());
     boolean readsAll = hasLostFile || !BackupStorage.isBucket(folder);
     RestorePlan plan = readsAll ? new RestorePlan(folder) : new RestorePlan(folder, history);
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
-    LostCommits.checkReached(plan, source);
+    if (LostCommits.isReached(plan, source)) {
+      LostCommits.check(plan, source);
+    }
     Predicate<LogRun> isOwn =
         run -> history.isNone() || run.history().isNone() || run.history().equals(history);
     Optional<ArchiveTip> tip =
@@ -387,7 +378,7 @@ public final class LogArchiver implements AutoCloseable {
       BackupManifest newest = plan.current().get(plan.current().size() - 1);
       regular.found(ageOf(newest.path(), scheduler));
       sinceTs = newest.timestamp();
-      ArchiveWriter resumed = ArchiveWriter.resume(plan, tip.get(), scheduler);
+      ArchiveWriter resumed = new ArchiveWriter(plan, tip.get(), scheduler);
       log = resumed;
       return resumed;
     }
@@ -444,7 +435,7 @@ public final class LogArchiver implements AutoCloseable {
     progress.step();
     Backup backup;
     try {
-      backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff), scheduler);
+      backup = BackupWriter.write(checkpoint, folder, stepping(this::isBrokenOff), scheduler);
     } catch (KvException e) {
       failedBackups += BackupStorage.isBucket(folder) && RegularBackups.isCostly(e) ? 1 : 0;
       throw e;
@@ -459,8 +450,8 @@ public final class LogArchiver implements AutoCloseable {
     return begun;
   }
 
-  private void holdInstead(LogSource.Hold later) {
-    try (LogSource.Hold before = held) {
+  private void holdInstead(Hold later) {
+    try (Hold before = held) {
       held = later;
     }
   }
@@ -471,21 +462,10 @@ public final class LogArchiver implements AutoCloseable {
     }
   }
 
-  private void tell(Exception e) {
-    if (problem == null && !(e instanceof CancelledException)) {
-      LOG.warn("{}: cannot archive commits in {}: {}", replica, folder, DiskError.reason(e));
-    }
-    problem =
-        e instanceof KvException known
-            ? known
-            : new KvException(
-                "cannot archive commits in " + folder + ": " + DiskError.reason(e), e);
-  }
-
   private void letGo() {
     try (BackupStorage.Lock folderLock = lock;
         ArchiveWriter writer = log;
-        LogSource.Hold checkpoint = held) {
+        Hold checkpoint = held) {
       // Closed in turn.
     } catch (IOException | RuntimeException e) {
       LOG.debug("{}: closing {}", replica, folder, e);
@@ -513,13 +493,11 @@ public final class LogArchiver implements AutoCloseable {
   /** Copies the commits that are applied by now, and cancels a full backup. Idempotent. */
   @Override
   public void close() {
-    StackReserve.checkStep();
     if (BackupStorage.isBucket(folder)) {
       closeWhileBucketAnswers();
     } else {
       worker.close();
     }
     isAbandoned = true;
-    whenClosed.accept(this);
   }
 }

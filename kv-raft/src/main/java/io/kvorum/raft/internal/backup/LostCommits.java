@@ -2,13 +2,12 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.backup.folder.FolderOwner;
+import io.kvorum.raft.internal.backup.format.Histories.Point;
 import io.kvorum.raft.internal.backup.format.HistoryName;
-import io.kvorum.raft.internal.backup.format.NewestKept;
 import io.kvorum.raft.internal.backup.format.RestorePlan;
 import java.io.IOException;
 import java.util.Optional;
@@ -25,42 +24,29 @@ final class LostCommits {
 
   private LostCommits() {}
 
+  /** Whether a replica can be {@link #check checked} without catching up first. */
+  static boolean isReached(RestorePlan plan, LogSource source) throws IOException {
+    Optional<Point> kept = plan.newest().filter(point -> !point.history().isNone());
+    return kept.isEmpty()
+        || source.applied().position().index() >= kept.get().commit().position().index();
+  }
+
   /**
-   * The refusal of a group whose log lacks its folder's last commit of the same history.
+   * Refuses a group whose log lacks its folder's last commit of the same history.
    *
-   * @param catchUp returns once the source has applied all commits of its group
+   * @param source has {@link #isReached reached} that commit, or has applied all of its group
    */
-  static Optional<InvalidArgumentException> find(
-      RestorePlan plan, LogSource source, Runnable catchUp) throws IOException {
-    NewestKept kept = NewestKept.of(plan).orElse(null);
-    if (kept == null || kept.history() == null) {
-      return Optional.empty();
-    } else if (!hasReached(source, kept)) {
-      catchUp.run();
+  static void check(RestorePlan plan, LogSource source) throws IOException {
+    HistoryName history = HistoryName.of(source.lineage());
+    Point kept = plan.newest().orElse(null);
+    if (kept == null || history.isNone() || !kept.history().equals(history)) {
+      return;
     }
-    return HistoryName.of(source.lineage()).id().equals(kept.history())
-            && lacks(source, kept.last())
-        ? Optional.of(FolderOwner.lostCommits(plan.folder(), kept.last()))
-        : Optional.empty();
-  }
-
-  /** Throws the refusal that {@link #find} gives. */
-  static void check(RestorePlan plan, LogSource source, Runnable catchUp) throws IOException {
-    Optional<InvalidArgumentException> refusal = find(plan, source, catchUp);
-    if (refusal.isPresent()) {
-      throw refusal.get();
+    // A leap shows even after the log is purged. Only a noted timestamp is exact enough for it.
+    long notedTs = plan.histories().last(history.id()).orElseThrow().commit().timestamp();
+    if (lacks(source, kept.commit()) || source.wasSkipped(notedTs)) {
+      throw FolderOwner.lostCommits(plan.folder(), kept.commit());
     }
-  }
-
-  /** As {@link #check}, but passes a replica that has not reached the commit's index. */
-  static void checkReached(RestorePlan plan, LogSource source) throws IOException {
-    if (NewestKept.of(plan).filter(kept -> hasReached(source, kept)).isPresent()) {
-      check(plan, source, () -> {});
-    }
-  }
-
-  private static boolean hasReached(LogSource source, NewestKept kept) {
-    return source.applied().position().index() >= kept.last().position().index();
   }
 
   /* Only whole milliseconds count, because the end of a run may be an estimate. */

@@ -2,8 +2,6 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.DiskError;
-import io.kvorum.api.KvException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
@@ -15,8 +13,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Adds a full backup to a folder from time to time. Each backup has its own thread, because it may
@@ -26,8 +22,6 @@ import org.slf4j.LoggerFactory;
  * <p>One thread begins and ends the backups; any thread may ask.
  */
 final class RegularBackups {
-
-  private static final Logger LOG = LoggerFactory.getLogger(RegularBackups.class);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
@@ -45,7 +39,6 @@ final class RegularBackups {
   private volatile long failedNanos;
   private volatile int failures; // one writer at a time
   private volatile boolean isBrokenOff;
-  private volatile @Nullable KvException problem;
 
   // Confined to the thread that begins the backups.
   private @Nullable Thread writer;
@@ -63,7 +56,8 @@ final class RegularBackups {
     this.scheduler = scheduler;
     this.everyNanos = every.toNanos();
     this.cancel = cancel;
-    this.progress = new Progress(folder, scheduler);
+    this.progress =
+        new Progress(replica, "could not write a full backup to " + folder, folder, scheduler);
   }
 
   /** Records the age of the newest backup in the folder. */
@@ -71,7 +65,7 @@ final class RegularBackups {
     lastNanos = scheduler.nanos() - ageNanos;
     hasBackup = true;
     if (!isDue()) {
-      problem = null;
+      progress.clear();
       failures = 0;
     }
   }
@@ -98,11 +92,6 @@ final class RegularBackups {
     return scheduler.nanos() - lastNanos >= everyNanos;
   }
 
-  /** The reason why the last try has failed; empty if it has not. */
-  Optional<KvException> problem() {
-    return Optional.ofNullable(problem);
-  }
-
   Progress progress() {
     return progress;
   }
@@ -110,7 +99,8 @@ final class RegularBackups {
   /** Begins a backup if one is due and none is in progress. */
   void follow() {
     boolean isWriting = writer != null && writer.isAlive();
-    boolean rests = problem != null && scheduler.nanos() - failedNanos < pause().toNanos();
+    boolean rests =
+        progress.failure().isPresent() && scheduler.nanos() - failedNanos < pause().toNanos();
     if (isDue() && !isWriting && !rests) {
       Thread next =
           scheduler.thread("kvorum-" + replica + "-backup-all", Stage.observed(this::write));
@@ -123,11 +113,14 @@ final class RegularBackups {
     try {
       CheckpointExport.Source checkpoint = source.open();
       progress.step();
-      Backup _ = Backups.write(checkpoint, folder, this::isCancelled, scheduler);
+      Backup _ = BackupWriter.write(checkpoint, folder, this::isCancelled, scheduler);
       found(0);
     } catch (RuntimeException e) {
       if (!isCancelled()) {
-        tell(e);
+        int before = failures;
+        failures = isCostly(e) ? before + 1 : before;
+        failedNanos = scheduler.nanos();
+        progress.fail(e, isCostly(e) || progress.failure().isEmpty());
       }
     } finally {
       progress.pause();
@@ -137,17 +130,6 @@ final class RegularBackups {
   private boolean isCancelled() {
     progress.step();
     return isBrokenOff || cancel.isCancelled();
-  }
-
-  private void tell(RuntimeException e) {
-    String what = "could not write a full backup to " + folder + ": " + DiskError.reason(e);
-    if (problem == null || isCostly(e)) {
-      LOG.warn("{}: {}", replica, what);
-    }
-    int before = failures;
-    failures = isCostly(e) ? before + 1 : before;
-    failedNanos = scheduler.nanos();
-    problem = e instanceof KvException known ? known : new KvException(what, e);
   }
 
   /** Cancels the backup in progress, and waits until the folder is free. */

@@ -21,7 +21,6 @@ import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.backup.storage.BucketWaits;
-import io.kvorum.raft.internal.backup.storage.FolderLocks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -38,7 +37,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /** Takes one full backup of every group of a cluster. One use, on one thread. */
 public final class SingleBackup {
@@ -64,61 +62,55 @@ public final class SingleBackup {
     this.scheduler = scheduler;
   }
 
-  /** See {@link io.kvorum.raft.KvNode#backup}. */
-  public Backup take() {
-    return inFolder(() -> {
-      // A keeper of release 0.11 would go on beside the new layout, unseen by a restore.
-      try (BackupStorage.Lock _ =
-          RestorePoints.isOfOldLayout(folder) && Files.exists(LogRun.file(folder).path())
-              ? FolderLocks.await(LogFile.directory(folder), scheduler)
-              : null) {
-        return ofConfirmed();
-      }
-    });
-  }
-
   /**
-   * See {@link io.kvorum.raft.KvNode#backupWithoutMajority}.
-   *
-   * @param replicas a checkpoint of the node's replica of a group; empty if it has none that runs
+   * See {@link io.kvorum.raft.KvNode#backup}, and {@link
+   * io.kvorum.raft.KvNode#backupWithoutMajority}.
    */
-  public Backup takeWithoutMajority(Function<String, Optional<CheckpointExport.Source>> replicas) {
-    return inFolder(() -> {
-      if (Folders.holdsBackups(folder)) {
-        throw new InvalidArgumentException(
-            folder
-                + " holds backups, which may be newer than this node; a backup without a"
-                + " majority needs a folder of its own");
-      }
-      SortedSet<String> all = groups.census().wanted(Optional.empty());
-      SortedSet<String> saved = new TreeSet<>();
-      Commit first = write(FIRST, replicas.apply(FIRST).orElseThrow()).last();
-      long ts = first.timestamp();
-      for (String name : all) {
-        Optional<CheckpointExport.Source> own = replicas.apply(name);
-        if (own.isPresent()) {
-          ts = Math.max(ts, write(name, own.get()).last().timestamp());
-          saved.add(name);
-        }
-      }
-      all.add(FIRST);
-      RestorePoint point = new RestorePoint(ts, first.timestamp(), saved, saved, all);
-      RestorePoints.add(folder, point, new TreeSet<>(), scheduler);
-      return new Backup(folder, new Commit(ts, first.position()));
-    });
-  }
-
-  private Backup inFolder(Folders.Reading<Backup> work) {
+  public Backup take(boolean needsMajority) {
     return BucketWaits.until(
         cancel,
         () -> {
           try {
             FolderOwner.checkKind(folder);
-            return work.run();
+            return needsMajority ? withMajority() : withoutMajority();
           } catch (IOException e) {
-            throw Backups.notWritten(folder, e);
+            throw BackupWriter.notWritten(folder, e);
           }
         });
+  }
+
+  private Backup withMajority() throws IOException {
+    // A keeper of release 0.11 would go on beside the new layout, unseen by a restore.
+    try (BackupStorage.Lock _ =
+        RestorePoints.isOfOldLayout(folder) && Files.exists(LogRun.file(folder).path())
+            ? BackupStorage.awaitLock(LogFile.directory(folder), scheduler)
+            : null) {
+      return ofConfirmed();
+    }
+  }
+
+  private Backup withoutMajority() throws IOException {
+    if (Folders.holdsBackups(folder)) {
+      throw new InvalidArgumentException(
+          folder
+              + " holds backups, which may be newer than this node; a backup without a"
+              + " majority needs a folder of its own");
+    }
+    SortedSet<String> all = groups.census().wanted(Optional.empty());
+    SortedSet<String> saved = new TreeSet<>();
+    Commit first = write(FIRST, groups.ownCheckpoint(FIRST).orElseThrow()).last();
+    long ts = first.timestamp();
+    for (String name : all) {
+      Optional<CheckpointExport.Source> own = groups.ownCheckpoint(name);
+      if (own.isPresent()) {
+        ts = Math.max(ts, write(name, own.get()).last().timestamp());
+        saved.add(name);
+      }
+    }
+    all.add(FIRST);
+    RestorePoint point = new RestorePoint(ts, first.timestamp(), saved, saved, all);
+    RestorePoints.add(folder, point, new TreeSet<>(), scheduler);
+    return new Backup(folder, new Commit(ts, first.position()));
   }
 
   private Backup ofConfirmed() throws IOException {
@@ -130,10 +122,13 @@ public final class SingleBackup {
       newest = confirm(names);
     }
     for (String name : newest.keySet()) {
-      LogSource source = groups.get(name).source();
-      HistoryName history = HistoryName.of(source.lineage());
-      RestorePlan plan = new RestorePlan(RestorePoints.current(folder, name), history);
-      LostCommits.check(plan, source, () -> confirm(Set.of(name)));
+      LogSource source = groups.get(name);
+      RestorePlan plan =
+          new RestorePlan(RestorePoints.current(folder, name), HistoryName.of(source.lineage()));
+      if (!LostCommits.isReached(plan, source)) {
+        var _ = confirm(Set.of(name));
+      }
+      LostCommits.check(plan, source);
       FolderOwner.checkHistory(plan, source.lineage(), source.applied());
     }
     if (!names.isEmpty()) {
@@ -162,7 +157,7 @@ public final class SingleBackup {
         .forEach((name, answer) -> {
           try {
             long ts = Waiting.until(deadline, answer, UnavailableException::new);
-            var _ = GroupsArchiver.awaitApplied(groups.get(name).source(), ts, deadline);
+            var _ = groups.get(name).awaitApplied(ts, deadline);
             newest.put(name, ts);
           } catch (UnavailableException e) {
             throw new UnavailableException(
@@ -181,35 +176,25 @@ public final class SingleBackup {
   /* The groups' logs lead from their full backups to one restore point. */
   private Backup ofSeveral(Map<String, Long> newest) throws IOException {
     Set<String> unsaved = new TreeSet<>(newest.keySet());
-    GroupsArchiver archiver =
-        new GroupsArchiver(node, groups, folder, LogArchiver.NEVER, scheduler);
     RestorePoint point;
-    try (BackupStorage.Lock ofKeeper = BackupKeeper.tryLock(folder)) {
-      try {
-        point = ofKeeper == null ? null : record(archiver);
-        unsaved.removeIf(archiver::hasBackedUp);
-        long ts = 0;
-        for (String name : unsaved) {
-          long reached = write(name, newest.getOrDefault(name, 0L)).last().timestamp();
-          ts = name.equals(FIRST) ? ts : Math.max(ts, reached);
-        }
-        if (point == null) {
-          point = awaitKeeper(ts, newest.getOrDefault(FIRST, 0L), unsaved);
-        } else if (!unsaved.isEmpty()) {
-          point = record(archiver);
-        }
-      } finally {
-        archiver.letGo();
+    try (BackupStorage.Lock ofKeeper = BackupKeeper.tryLock(folder);
+        GroupsArchiver archiver =
+            new GroupsArchiver(node, groups, folder, LogArchiver.NEVER, scheduler)) {
+      point = ofKeeper == null ? null : archiver.recordComplete(cancel);
+      unsaved.removeIf(archiver::hasBackedUp);
+      long ts = 0;
+      for (String name : unsaved) {
+        long reached = write(name, newest.getOrDefault(name, 0L)).last().timestamp();
+        ts = name.equals(FIRST) ? ts : Math.max(ts, reached);
+      }
+      if (point == null) {
+        point = awaitKeeper(ts, newest.getOrDefault(FIRST, 0L), unsaved);
+      } else if (!unsaved.isEmpty()) {
+        point = archiver.recordComplete(cancel);
       }
     }
-    LogSource first = groups.get(FIRST).source();
+    LogSource first = groups.get(FIRST);
     return new Backup(folder, new Commit(point.ts(), first.applied().position()));
-  }
-
-  private RestorePoint record(GroupsArchiver archiver) throws IOException {
-    RestorePoint point = archiver.record(groups.timeout(), cancel);
-    archiver.checkComplete();
-    return point;
   }
 
   private RestorePoint awaitKeeper(long ts, long firstTs, Set<String> names) throws IOException {
@@ -231,8 +216,8 @@ public final class SingleBackup {
   }
 
   private Backup write(String name, long ts) {
-    LogSource source = groups.get(name).source();
-    var _ = GroupsArchiver.awaitApplied(source, ts, scheduler.deadline(groups.timeout()));
+    LogSource source = groups.get(name);
+    var _ = source.awaitApplied(ts, scheduler.deadline(groups.timeout()));
     Backup backup = write(name, source.open());
     if (backup.last().timestamp() < ts) { // a remote source has changed its member
       throw new UnavailableException(
@@ -242,6 +227,6 @@ public final class SingleBackup {
   }
 
   private Backup write(String name, CheckpointExport.Source checkpoint) {
-    return Backups.write(checkpoint, RestorePoint.of(folder, name), cancel, scheduler);
+    return BackupWriter.write(checkpoint, RestorePoint.of(folder, name), cancel, scheduler);
   }
 }

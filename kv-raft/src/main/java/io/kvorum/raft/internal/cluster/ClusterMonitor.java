@@ -57,8 +57,6 @@ public final class ClusterMonitor implements AdditionalGroups {
   private volatile Set<String> moving = Set.of();
   private final Map<String, String> startFailures = new ConcurrentHashMap<>(); // by group
 
-  private final Map<String, Set<String>> lastReported = new ConcurrentHashMap<>(); // by node
-
   // After a start, the node asks the others which groups count it: it may have lost its directory.
   private final Set<String> heard = ConcurrentHashMap.newKeySet(); // they know of no missing group
   private volatile boolean hasHeardEnough;
@@ -227,26 +225,7 @@ public final class ClusterMonitor implements AdditionalGroups {
                     ask(node, members.getOrDefault(node, node), millis)
                         .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(nothing -> remember(new ClusterView(own.build(), members, catalog, answers)));
-  }
-
-  private ClusterView remember(ClusterView view) {
-    lastReported.keySet().retainAll(view.members().keySet());
-    for (String node : view.reporters()) {
-      Set<String> begun = new TreeSet<>(view.status(node).getGroupsMap().keySet());
-      begun.removeIf(
-          name -> name.equals(Layout.FIRST) || view.replica(node, name).getVotersCount() == 0);
-      lastReported.put(node, begun);
-    }
-    return view;
-  }
-
-  /** The additional groups that the silent nodes of a view had when this node last heard them. */
-  public Set<String> groupsOfSilentNodes(ClusterView view) {
-    return view.members().keySet().stream()
-        .filter(node -> !view.reporters().contains(node))
-        .flatMap(node -> lastReported.getOrDefault(node, Set.of()).stream())
-        .collect(Collectors.toSet());
+        .thenApply(nothing -> new ClusterView(own.build(), members, catalog, answers));
   }
 
   /* The view learns the id of a node that has taken the address, and whether that node is new. */

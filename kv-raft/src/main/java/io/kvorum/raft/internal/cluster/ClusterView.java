@@ -201,10 +201,15 @@ public final class ClusterView {
   // ---- configurations --------------------------------------------------------------------------
 
   /**
-   * The additional groups that are placed or that a replica reports, unless they have not begun.
+   * The additional groups that are placed or that a replica reports, unless they have not begun;
+   * and those that a silent node has noted.
    */
   public Set<String> begunGroups() {
-    return select(names(), name -> !named(name).isEmpty() || !placed(name).getFounding());
+    Set<String> begun =
+        select(names(), name -> !named(name).isEmpty() || !placed(name).getFounding());
+    select(members.keySet(), node -> status(node).getId().isEmpty())
+        .forEach(node -> begun.addAll(catalog.unplaced(node)));
+    return begun;
   }
 
   /** Whether several groups have this name, and none of them is placed. */

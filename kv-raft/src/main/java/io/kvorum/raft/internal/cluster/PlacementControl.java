@@ -196,6 +196,18 @@ public final class PlacementControl {
     }
   }
 
+  /** Replaces the {@link PlacementCatalog#unplaced} groups of this node. */
+  void noteUnplaced(Set<String> names, Deadline deadline) {
+    PlacementProto _ =
+        change(
+            deadline,
+            catalog ->
+                names.isEmpty()
+                    ? catalog.content().toBuilder().removeUnplaced(context.id())
+                    : catalog.content().toBuilder()
+                        .putUnplaced(context.id(), String.join(",", names)));
+  }
+
   /* An additional group may still count a node that the first group does not. */
   private void checkNode(String node) {
     if (!node.equals(context.id())

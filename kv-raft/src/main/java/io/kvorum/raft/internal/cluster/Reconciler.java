@@ -142,6 +142,9 @@ public final class Reconciler {
     try {
       attempt("applying route changes", this::followRoutes);
       attempt("planning", this::reconcile);
+      if (!monitor.waitsForView() && first.caughtUp().behind().isEmpty()) {
+        attempt("noting the groups of this node", replicaCalls::noteUnplaced);
+      }
     } finally {
       long pause = isPlaced() ? context.settings().electionMin().toNanos() / 2 : SLOWEST_NANOS;
       rounds.startAfter(Math.min(pause, monitor.waitsForView() ? SOON_NANOS : SLOWEST_NANOS));

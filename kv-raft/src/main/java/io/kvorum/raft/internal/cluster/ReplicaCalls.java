@@ -3,17 +3,23 @@ package io.kvorum.raft.internal.cluster;
 
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.raft.internal.cluster.placement.PlacementCatalog;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.resources.PeerAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts and ends this node's replicas of additional groups on request, and refuses a second group
@@ -21,19 +27,28 @@ import java.util.Set;
  */
 public final class ReplicaCalls {
 
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaCalls.class);
+  private static final Duration NOTE_TIMEOUT = Duration.ofSeconds(2);
+
   private final NodeContext context;
   private final Replica first;
   private final Replicas replicas;
   private final Sharding sharding;
   private final ClusterMonitor monitor;
+  private final PlacementControl control;
 
   public ReplicaCalls(
-      NodeContext context, Replicas replicas, Sharding sharding, ClusterMonitor monitor) {
+      NodeContext context,
+      Replicas replicas,
+      Sharding sharding,
+      ClusterMonitor monitor,
+      PlacementControl control) {
     this.context = context;
     this.first = replicas.first();
     this.replicas = replicas;
     this.sharding = sharding;
     this.monitor = monitor;
+    this.control = control;
   }
 
   /**
@@ -44,15 +59,47 @@ public final class ReplicaCalls {
    */
   public HostedReplica add(String name, String members) {
     Set<String> given = PeerAddress.group(members).keySet();
-    return replicas.exclusively(() -> {
-      checkMayStart(name);
-      Optional<ClusterView.Configuration> existing =
-          replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
-      return existing
-          .filter(group -> !group.members().keySet().equals(given))
-          .map(group -> replicas.join(name, group.members()))
-          .orElseGet(() -> replicas.found(name, members));
-    });
+    HostedReplica added =
+        replicas.exclusively(() -> {
+          checkMayStart(name);
+          Optional<ClusterView.Configuration> existing =
+              replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
+          return existing
+              .filter(group -> !group.members().keySet().equals(given))
+              .map(group -> replicas.join(name, group.members()))
+              .orElseGet(() -> replicas.found(name, members));
+        });
+    noteUnplaced();
+    return added;
+  }
+
+  /**
+   * Tells the first group of the groups that only some nodes know, so that a backup misses them
+   * while those nodes are down. A group needs no other group to come or go, so each round of the
+   * reconciler makes up for a note that has failed.
+   */
+  void noteUnplaced() {
+    PlacementCatalog catalog = sharding.knownPlacement();
+    Set<String> nodes = first.membership().all().keySet();
+    Set<String> names = new TreeSet<>();
+    for (HostedReplica hosted : replicas.additional().values()) {
+      boolean isOnAll =
+          hosted
+              .running()
+              .filter(own -> own.membership().all().keySet().containsAll(nodes))
+              .isPresent();
+      if (!isOnAll && !hosted.isRemoved() && !catalog.content().containsGroups(hosted.name())) {
+        names.add(hosted.name());
+      }
+    }
+    sharding.knownGroups().forEach(names::remove);
+    if (!names.equals(catalog.unplaced(context.id())) && first.leader().isPresent()) {
+      try {
+        control.noteUnplaced(names, context.scheduler().deadline(NOTE_TIMEOUT));
+      } catch (KvException e) {
+        LOG.debug("{}: the groups {} are not noted yet", context.id(), names, e);
+      }
+    }
   }
 
   /* The group that a new replica with these members belongs to; empty if it may found one. */
@@ -140,6 +187,7 @@ public final class ReplicaCalls {
         replicas.stop(name);
       }
     });
+    noteUnplaced();
   }
 
   /**

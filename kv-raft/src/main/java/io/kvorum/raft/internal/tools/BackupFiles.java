@@ -3,10 +3,14 @@ package io.kvorum.raft.internal.tools;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.MvccStore;
-import io.kvorum.raft.internal.backup.format.NewestKept;
+import io.kvorum.raft.internal.backup.format.BackupManifest;
+import io.kvorum.raft.internal.backup.format.HistoryName;
+import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
@@ -31,19 +35,29 @@ public final class BackupFiles {
 
   /** The newest timestamp to which a sharded store can be restored; empty for one group. */
   public static Optional<Long> newestOfAllGroups(Path folder) throws IOException {
-    RestorePoint newest = RestorePoint.newest(folder, MvccStore.LATEST);
+    RestorePoint newest = new RestorePoints(folder).newest(MvccStore.LATEST);
     return newest.isInOneGroup() ? Optional.empty() : Optional.of(newest.ts());
   }
 
-  public static Path ofFirstGroup(Path folder) {
-    return RestorePoint.ofFirst(folder);
+  /**
+   * @param group null: the first group
+   */
+  public static Path ofGroup(Path folder, @Nullable String group) {
+    return RestorePoint.of(folder, group == null ? RestorePoint.FIRST : group);
   }
 
-  public static Path ofGroup(Path folder, String group) {
-    return RestorePoint.of(folder, group);
+  /** Reads a folder of one group, or one backup; empty if nothing is kept there. */
+  public static Optional<End> end(Path source) throws IOException {
+    if (BackupManifest.isBackup(source)) {
+      BackupManifest backup = BackupManifest.read(source);
+      return Optional.of(end(backup.backup().last(), backup.history()));
+    }
+    return Files.isDirectory(source)
+        ? new RestorePlan(source).newest().map(kept -> end(kept.commit(), kept.history()))
+        : Optional.empty();
   }
 
-  public static Optional<End> end(Path folder) throws IOException {
-    return NewestKept.in(folder).map(kept -> new End(kept.last(), kept.history()));
+  private static End end(Commit last, HistoryName history) {
+    return new End(last, history.isNone() ? null : history.id());
   }
 }

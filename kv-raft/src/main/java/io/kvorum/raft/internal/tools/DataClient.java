@@ -45,12 +45,8 @@ public final class DataClient implements AutoCloseable {
     return cluster.millis();
   }
 
-  public Backup backup(Path folder) {
-    return cluster.backup(folder);
-  }
-
-  public Backup backupWithoutMajority(Path folder) {
-    return cluster.backupWithoutMajority(folder);
+  public Backup backup(Path folder, boolean needsMajority) {
+    return cluster.backup(folder, needsMajority);
   }
 
   public Map<String, String> replicaStatus() {

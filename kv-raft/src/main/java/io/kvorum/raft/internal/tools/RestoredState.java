@@ -9,7 +9,6 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.raft.internal.backup.format.NewestKept;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.client.group.LargeReads;
@@ -97,19 +96,20 @@ public final class RestoredState implements AutoCloseable {
       Path own =
           group != null && RestorePoint.areIn(source) ? RestorePoint.of(source, group) : source;
       long last = fill(Sharding.FIRST, own, moment).lastCommitTs();
-      end = NewestKept.in(own).map(kept -> kept.last().timestamp()).orElse(last);
+      end = BackupFiles.end(own).map(kept -> kept.last().timestamp()).orElse(last);
       return;
     }
     // Restore points lie a minute apart. Up to the newest one, each group has all its commits.
-    RestorePoint newest = RestorePoint.newest(source, MvccStore.LATEST);
+    RestorePoints points = new RestorePoints(source);
+    RestorePoint newest = points.newest(MvccStore.LATEST);
     Path ofFirst = RestorePoint.ofFirst(source);
     end = newest.ts();
     if (newest.isInOneGroup()) {
-      end = NewestKept.in(ofFirst).map(kept -> kept.last().timestamp()).orElse(end);
+      end = BackupFiles.end(ofFirst).map(kept -> kept.last().timestamp()).orElse(end);
     }
     isRestorePoint = moment >= end && !newest.isInOneGroup();
     upTo = isRestorePoint ? end : moment;
-    additional = new TreeSet<>(new RestorePoints(source).at(upTo).groups());
+    additional = new TreeSet<>(points.at(upTo).groups());
     StoreReader first = fill(Sharding.FIRST, ofFirst, isRestorePoint ? newest.firstTs() : moment);
     additional.addAll(Sharding.groupsWithKeys(first));
   }
@@ -119,10 +119,8 @@ public final class RestoredState implements AutoCloseable {
     DurableFiles.create(dir);
     CheckpointableStore store = opener.apply(dir.resolve("store"));
     stores.put(group, store);
-    var _ =
-        isRestorePoint
-            ? Restore.fillOneOfAll(store, blobStore, folder, ts, dir.resolve("restoring"))
-            : Restore.fill(store, blobStore, folder, ts, dir.resolve("restoring"));
+    Restore restore = new Restore(store, blobStore, dir.resolve("restoring"));
+    var _ = isRestorePoint ? restore.fillOneOfAll(folder, ts) : restore.fill(folder, ts);
     return store;
   }
 

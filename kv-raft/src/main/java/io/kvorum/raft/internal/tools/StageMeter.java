@@ -18,20 +18,11 @@ public interface StageMeter {
 
   /** Runs a call, and shows its stages and those of the threads that it starts. */
   static <T> T observe(Factory meters, Supplier<T> call) {
-    return Stage.observe((task, unit, total) -> stage(meters.begin(task, unit, total)), call);
-  }
-
-  private static Stage stage(StageMeter meter) {
-    return new Stage() {
-      @Override
-      public void advance(long units) {
-        meter.advance(units);
-      }
-
-      @Override
-      public void close() {
-        meter.close();
-      }
-    };
+    return Stage.observe(
+        (task, unit, total) -> {
+          StageMeter meter = meters.begin(task, unit, total);
+          return new Stage(meter::advance, meter::close);
+        },
+        call);
   }
 }

@@ -16,6 +16,7 @@ import io.kvorum.raft.internal.backup.format.LogFile;
 import io.kvorum.raft.internal.backup.format.LogRun;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
+import io.kvorum.raft.internal.backup.storage.FileAppender;
 import io.kvorum.raft.internal.backup.storage.NoteFile;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
@@ -68,7 +69,7 @@ class BackupFormatProperties {
     LogPosition position = new LogPosition(1 + random.nextInt(9), random.nextInt(1000));
     LogFile file = LogFile.at(folder, position);
     NavigableMap<Long, LogReplay.Entry> byEnd = new TreeMap<>();
-    try (LogFile.Writer writer = file.create()) {
+    try (FileAppender writer = file.create()) {
       for (int i = random.nextInt(6); i >= 0; i--) {
         position = new LogPosition(position.term() + random.nextInt(2), position.index() + 1);
         byte[] command = new byte[random.nextInt(20)];
@@ -76,8 +77,8 @@ class BackupFormatProperties {
         var entry =
             new LogReplay.Entry(
                 position, random.nextBoolean() ? null : ByteString.copyFrom(command));
-        writer.add(entry);
-        byEnd.put(writer.bytes(), entry);
+        long before = Files.size(file.path());
+        byEnd.put(before + LogFile.append(entry, writer), entry);
       }
     }
     assertThatThrownBy(() -> file.create()).hasMessageContaining("is not overwritten");
@@ -182,7 +183,7 @@ class BackupFormatProperties {
     assertEachHarmIsRefused(
         RestorePoints.note(folder).path(),
         random,
-        () -> RestorePoint.newest(folder, MvccStore.LATEST));
+        () -> new RestorePoints(folder).newest(MvccStore.LATEST));
     byte[] whole = Files.readAllBytes(RestorePoints.file(folder));
     for (int i = 0; i < HARMS; i++) {
       Files.write(RestorePoints.file(folder), harmed(whole, random));

@@ -44,7 +44,7 @@ class RegularBackupsTest {
       backups.follow();
       attempts.take().join();
       backups.found(DAY.toNanos()); // the archiver has opened its folder again
-      assertThat(backups.problem()).isPresent();
+      assertThat(backups.progress().problem()).isPresent();
       clock.advance(Duration.ofSeconds(seconds - 1));
       backups.follow();
       backups.breakOff(); // waits for an attempt
@@ -52,6 +52,6 @@ class RegularBackupsTest {
       clock.advance(Duration.ofSeconds(1));
     }
     backups.found(0);
-    assertThat(backups.problem()).isEmpty();
+    assertThat(backups.progress().problem()).isEmpty();
   }
 }

@@ -13,7 +13,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.internal.backup.folder.Folders;
+import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.LogFile;
 import io.kvorum.raft.internal.cluster.restore.Restore;
@@ -55,8 +55,8 @@ class SameTimestampTest {
 
   private LogPosition restore(Path source, long ts, String name) throws IOException {
     try (CheckpointableStore store = store(name)) {
-      return Restore.fill(
-              store, BlobStore.open(dir.resolve("parts")), source, ts, dir.resolve("scratch"))
+      return new Restore(store, BlobStore.open(dir.resolve("parts")), dir.resolve("scratch"))
+          .fill(source, ts)
           .position();
     }
   }
@@ -82,7 +82,7 @@ class SameTimestampTest {
         log.commit(last, base.history());
       }
       apply(store, entry(9, 1, new Request.BeginHistory(COPY, forked)));
-      Folders.assign(folder, COPY, Scheduler.SYSTEM);
+      FolderOwner.assign(folder, COPY, Scheduler.SYSTEM);
       ofCopy = StoppedStores.backUp(store, folder);
     }
     assertThat(ofCopy.last().timestamp()).isEqualTo(forked);

@@ -37,6 +37,6 @@ final class StoppedStores {
           @Override
           public void close() {}
         };
-    return Backups.write(source, folder, Cancellation.NEVER, Scheduler.SYSTEM);
+    return BackupWriter.write(source, folder, Cancellation.NEVER, Scheduler.SYSTEM);
   }
 }

@@ -92,7 +92,7 @@ class UnnamedFolderTest {
     for (int i = 1; i <= 2; i++) {
       RestorePlan plan = new RestorePlan(folder);
       try (ArchiveWriter log =
-          ArchiveWriter.resume(
+          new ArchiveWriter(
               plan, ArchiveTip.read(plan, Cancellation.NEVER).orElseThrow(), Scheduler.SYSTEM)) {
         var entry =
             new LogReplay.Entry(

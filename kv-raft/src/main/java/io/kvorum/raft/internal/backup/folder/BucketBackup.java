@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.backup.folder;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CancelledException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
@@ -99,7 +98,7 @@ public final class BucketBackup {
     List<CheckpointExport.Listed> files = CheckpointExport.listed(local);
     try (Stage stage = Stage.ofFiles("comparing", files)) {
       for (CheckpointExport.Listed file : files) {
-        checkCancelled();
+        Stage.checkNotCancelled(cancel);
         Path target = backup.resolve(file.path());
         boolean isThere =
             present.remove(target)
@@ -135,7 +134,7 @@ public final class BucketBackup {
     missing.sort(Comparator.comparingLong(CheckpointExport.Listed::bytes)); // the riskiest last
     try (Stage stage = Stage.ofFiles("uploading", missing)) {
       for (CheckpointExport.Listed file : missing) {
-        checkCancelled();
+        Stage.checkNotCancelled(cancel);
         bucket.upload(
             local.resolve(file.path()), backup.resolve(file.path()), file.sha256(), cancel);
         stage.advance(file.bytes());
@@ -149,12 +148,6 @@ public final class BucketBackup {
       if (mayDelete) { // or else a prune does
         bucket.discard(attempt);
       }
-    }
-  }
-
-  private void checkCancelled() {
-    if (cancel.isCancelled()) {
-      throw new CancelledException("the backup was aborted");
     }
   }
 }

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads everything that a restore from a folder could read. One use. */
-final class FolderCheck {
+public final class FolderCheck {
 
   private static final long NEAR_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
@@ -46,7 +46,7 @@ final class FolderCheck {
   private final Map<Path, List<Span>> groups = new HashMap<>();
   private final NavigableSet<Long> routeChanges = new TreeSet<>();
 
-  BackupReport run(Path dir) throws IOException {
+  public BackupReport run(Path dir) throws IOException {
     List<Span> spans;
     if (RestorePoint.areIn(dir)) {
       spans = new ArrayList<>(RestorePoints.hasEarlierBackups(dir) ? group(dir) : List.of());
@@ -72,7 +72,7 @@ final class FolderCheck {
   }
 
   private void check(BackupManifest backup) {
-    results.put(backup.path(), Folders.check(backup.path()));
+    results.put(backup.path(), backup.check());
     if (!backup.lostKeys().isEmpty()) {
       warnings.add(backup.path() + " " + BackupBlobs.lacking(backup.lostKeys()));
     }

@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.backup.folder;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
@@ -18,7 +20,6 @@ import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
-import io.kvorum.raft.internal.backup.storage.FolderLocks;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -199,22 +200,31 @@ public final class FolderOwner {
   }
 
   /** See {@link io.kvorum.raft.backup.BackupFolder#assign}. */
-  static void assign(Path folder, UUID history, Ticker ticker) throws IOException {
+  public static void assign(Path folder, UUID history, Ticker ticker) {
+    if (history.equals(HistoryName.NONE.id())) {
+      throw new InvalidArgumentException(history + " is not a valid history id");
+    }
+    Folders.checkFolder(folder);
     Path store = folder.endsWith("first") ? storeOf(folder) : folder;
     boolean hasPoints = RestorePoint.areIn(store);
-    if (!hasPoints || RestorePoints.isOfOldLayout(store)) {
-      assignGroup(store, history, ticker);
-    }
-    if (hasPoints) {
-      assignGroup(RestorePoint.ofFirst(store), history, ticker);
-      assignAdditional(store, new RestorePlan(RestorePoint.ofFirst(store)), history, ticker);
+    try {
+      if (!hasPoints || RestorePoints.isOfOldLayout(store)) {
+        assignGroup(store, history, ticker);
+      }
+      if (hasPoints) {
+        assignGroup(RestorePoint.ofFirst(store), history, ticker);
+        assignAdditional(store, new RestorePlan(RestorePoint.ofFirst(store)), history, ticker);
+      }
+    } catch (IOException e) {
+      throw new KvException(
+          "could not assign the backup folder " + folder + ": " + DiskError.reason(e), e);
     }
   }
 
   private static void assignGroup(Path group, UUID history, Ticker ticker) throws IOException {
     BackupStorage.of(group).create(LogFile.directory(group));
-    try (BackupStorage.Lock log = FolderLocks.await(LogFile.directory(group), ticker);
-        BackupStorage.Lock backups = FolderLocks.await(group, ticker)) {
+    try (BackupStorage.Lock log = BackupStorage.awaitLock(LogFile.directory(group), ticker);
+        BackupStorage.Lock backups = BackupStorage.awaitLock(group, ticker)) {
       Assignment.write(group, new RestorePlan(group).histories().assignedTo(history));
     }
   }

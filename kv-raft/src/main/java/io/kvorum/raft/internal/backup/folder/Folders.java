@@ -4,40 +4,26 @@ package io.kvorum.raft.internal.backup.folder;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.internal.call.Preconditions;
-import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
-import io.kvorum.raft.internal.backup.format.HistoryName;
 import io.kvorum.raft.internal.backup.format.LogFile;
 import io.kvorum.raft.internal.backup.format.LogListing;
-import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
-import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.check.StoreCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Carries out the calls of {@link io.kvorum.raft.backup.BackupFolder}, which documents them. */
+/** Finds the backups of a folder, and reads them while others write there. */
 public final class Folders {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Folders.class);
   private static final int MOST_REPEATS = 3;
 
   private Folders() {}
@@ -55,24 +41,8 @@ public final class Folders {
     }
   }
 
-  public static List<Backup> list(Path folder) {
-    Preconditions.notNull(folder, "folder");
-    try {
-      List<Backup> backups = new ArrayList<>();
-      for (Path group : groups(folder)) {
-        RestorePlan plan = new RestorePlan(group);
-        plan.backups().forEach(note -> backups.add(note.backup()));
-        plan.damaged()
-            .values()
-            .forEach(why -> LOG.warn("skipping a damaged backup while listing backups: {}", why));
-      }
-      return backups;
-    } catch (IOException e) {
-      throw unreadable(folder, e);
-    }
-  }
-
-  private static List<Path> groups(Path folder) throws IOException {
+  /** The folder itself, for the old layout, and the folders of its groups. */
+  public static List<Path> groups(Path folder) throws IOException {
     List<Path> groups = new ArrayList<>(List.of(folder));
     groups.addAll(RestorePoint.areIn(folder) ? RestorePoints.folders(folder) : List.of());
     return groups;
@@ -110,86 +80,9 @@ public final class Folders {
     return reading.run();
   }
 
-  public static BackupReport verify(Path dir) {
-    if (!holdsBackups(dir)) {
-      throw new InvalidArgumentException("there is no backup in " + dir);
-    }
-    try {
-      return despitePruning(dir, () -> new FolderCheck().run(dir), BackupReport::isSound);
-    } catch (IOException e) {
-      throw unreadable(dir, e);
-    }
-  }
-
-  public static StoreCheck.Report check(Path backup) {
-    Preconditions.notNull(backup, "backup");
-    return BackupManifest.read(backup).check();
-  }
-
-  /** See {@link Backup#lostKeys}. */
-  public static List<byte[]> lostKeys(Path source) {
-    if (!RestorePoint.areIn(source)) {
-      return BackupManifest.read(source).lostKeys();
-    }
-    try {
-      List<byte[]> keys = new ArrayList<>();
-      for (Path group : RestorePoint.newest(source, MvccStore.LATEST).timestamps(source).keySet()) {
-        new RestorePlan(group)
-            .base(MvccStore.LATEST, any -> {})
-            .ifPresent(newest -> keys.addAll(newest.lostKeys()));
-      }
-      return keys;
-    } catch (IOException e) {
-      throw unreadable(source, e);
-    }
-  }
-
-  public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
-    Preconditions.notNull(folder, "folder");
-    checkLimits(keep, olderThan);
-    checkFolder(folder);
-    try {
-      return Pruning.run(folder, keep, since(olderThan, ticker), ticker);
-    } catch (IOException e) {
-      throw new KvException("pruning of " + folder + " did not finish: " + DiskError.reason(e), e);
-    }
-  }
-
-  /** The oldest timestamp that a prune keeps. */
-  public static long since(Duration olderThan, Ticker ticker) {
-    return olderThan.isZero()
-        ? MvccStore.LATEST
-        : LogTime.ofMillis(ticker.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
-  }
-
-  public static void assign(Path folder, UUID history, Ticker ticker) {
-    Preconditions.notNull(folder, "folder");
-    Preconditions.notNull(history, "history");
-    if (history.equals(HistoryName.NONE.id())) {
-      throw new InvalidArgumentException(history + " is not a valid history id");
-    }
-    checkFolder(folder);
-    try {
-      FolderOwner.assign(folder, history, ticker);
-    } catch (IOException e) {
-      throw new KvException(
-          "could not assign the backup folder " + folder + ": " + DiskError.reason(e), e);
-    }
-  }
-
-  private static void checkFolder(Path folder) {
+  static void checkFolder(Path folder) {
     if (!holdsBackups(folder) || BackupManifest.isBackup(folder)) {
       throw new InvalidArgumentException(folder + " is not a backup folder");
-    }
-  }
-
-  public static void checkLimits(int keep, Duration olderThan) {
-    Preconditions.notNull(olderThan, "olderThan");
-    if (keep < 1) {
-      throw new InvalidArgumentException("keep is " + keep + ", but must be 1 or more");
-    } else if (olderThan.isNegative()) {
-      throw new InvalidArgumentException(
-          "olderThan is " + olderThan + ", but must not be negative");
     }
   }
 

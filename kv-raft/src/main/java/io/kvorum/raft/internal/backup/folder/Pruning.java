@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup.folder;
 
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.backup.format.BackupBlobs;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.Histories;
@@ -16,11 +21,11 @@ import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
-import io.kvorum.raft.internal.backup.storage.FolderLocks;
 import io.kvorum.raft.internal.backup.storage.ObjectStorage;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -37,22 +43,41 @@ import java.util.stream.IntStream;
  * <p>Invariant: the oldest backup that stays was read and found sound. Backups go before log files,
  * so a crash leaves a sound folder. Histories that are set aside go once they are older than that
  * backup, their log files first: alone, these would pass for later commits of the owner.
+ *
+ * @param keep and {@code olderThan} are the limits of {@link
+ *     io.kvorum.raft.backup.BackupFolder#prune}
  */
-public final class Pruning {
+public record Pruning(int keep, Duration olderThan) {
 
   private static final int FILES_AT_ONCE = 1_000;
 
-  private Pruning() {}
+  public Pruning {
+    Preconditions.notNull(olderThan, "olderThan");
+    if (keep < 1) {
+      throw new InvalidArgumentException("keep is " + keep + ", but must be 1 or more");
+    } else if (olderThan.isNegative()) {
+      throw new InvalidArgumentException(
+          "olderThan is " + olderThan + ", but must not be negative");
+    }
+  }
+
+  /* The oldest timestamp that stays. */
+  private long since(Ticker ticker) {
+    return olderThan.isZero()
+        ? MvccStore.LATEST
+        : LogTime.ofMillis(ticker.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
+  }
 
   /** Whether there may be a backup to delete. Reads neither the log nor the restore points. */
-  public static boolean isDue(Path folder, int keep, long since) throws IOException {
+  public boolean isDue(Path folder, Ticker ticker) throws IOException {
+    long since = since(ticker);
     RestorePlan plan = new RestorePlan(folder);
     if (!holdsAll(folder)) {
-      int first = firstKept(plan, keep, since);
+      int first = firstKept(plan, since);
       return first > 0 || (first == 0 && !plan.damaged().isEmpty());
     }
     for (Path group : RestorePoints.folders(folder)) {
-      if (isDue(group, keep, since)) {
+      if (isDue(group, ticker)) {
         return true;
       }
     }
@@ -67,22 +92,22 @@ public final class Pruning {
     return plan.histories().points().stream().allMatch(point -> point.commit().timestamp() <= ts);
   }
 
-  /**
-   * Keeps the given number of backups, and each point in time since a timestamp. Returns the
-   * deleted backups.
-   */
-  static List<Path> run(Path folder, int keep, long since, Ticker ticker) throws IOException {
-    return holdsAll(folder)
-        ? ofAllGroups(folder, keep, since, ticker)
-        : ofGroup(folder, keep, since, ticker);
+  /** Returns the deleted backups. */
+  public List<Path> run(Path folder, Ticker ticker) {
+    Folders.checkFolder(folder);
+    long since = since(ticker);
+    try {
+      return holdsAll(folder) ? ofAllGroups(folder, since, ticker) : ofGroup(folder, since, ticker);
+    } catch (IOException e) {
+      throw new KvException("pruning of " + folder + " did not finish: " + DiskError.reason(e), e);
+    }
   }
 
   /**
    * Prunes each group as far as the restore points since a timestamp allow. Returns the deleted
    * backups.
    */
-  private static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
-      throws IOException {
+  private List<Path> ofAllGroups(Path folder, long since, Ticker ticker) throws IOException {
     RestorePoints restorePoints = new RestorePoints(folder);
     var _ = restorePoints.newest(MvccStore.LATEST); // refuses a folder whose end is lost
     Map<Path, Long> needed = new HashMap<>();
@@ -95,8 +120,7 @@ public final class Pruning {
     List<Path> deleted = new ArrayList<>();
     Map<Path, Long> oldest = new HashMap<>();
     for (Path group : RestorePoints.folders(folder)) {
-      deleted.addAll(
-          ofGroup(group, keep, Math.min(since, needed.getOrDefault(group, since)), ticker));
+      deleted.addAll(ofGroup(group, Math.min(since, needed.getOrDefault(group, since)), ticker));
       new RestorePlan(group)
           .backups().stream()
               .mapToLong(BackupManifest::timestamp)
@@ -133,7 +157,7 @@ public final class Pruning {
 
   /* The backups of the old layout. END goes first: it offers them. */
   private static List<Path> deleteEarlier(Path folder, Ticker ticker) throws IOException {
-    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
+    try (BackupStorage.Lock lock = BackupStorage.awaitLock(folder, ticker)) {
       BackupStorage storage = BackupStorage.of(folder);
       storage.delete(LogRun.file(folder).path());
       storage.delete(LogFile.directory(folder));
@@ -146,13 +170,12 @@ public final class Pruning {
     }
   }
 
-  private static List<Path> ofGroup(Path folder, int keep, long since, Ticker ticker)
-      throws IOException {
-    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
+  private List<Path> ofGroup(Path folder, long since, Ticker ticker) throws IOException {
+    try (BackupStorage.Lock lock = BackupStorage.awaitLock(folder, ticker)) {
       deleteUnfinished(folder, List.of());
       RestorePlan plan = new RestorePlan(folder);
       List<BackupManifest> backups = plan.current();
-      int first = firstKept(plan, keep, since);
+      int first = firstKept(plan, since);
       if (first == 0 && !hasOlderFiles(plan, backups)) {
         return List.of(); // spares reading a whole backup
       }
@@ -172,7 +195,7 @@ public final class Pruning {
     }
   }
 
-  private static int firstKept(RestorePlan plan, int keep, long since) {
+  private int firstKept(RestorePlan plan, long since) {
     return Math.min(plan.current().size() - keep, firstNeeded(plan, since));
   }
 

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.backup.format;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CancelledException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
@@ -101,9 +100,7 @@ public final class BackupBlobs {
     storage.create(directory);
     try (Stage stage = Stage.ofBlobs("copying", wanted)) {
       for (Blob blob : wanted) {
-        if (cancel.isCancelled()) {
-          throw new CancelledException("the backup was aborted");
-        }
+        Stage.checkNotCancelled(cancel);
         Path file = directory.resolve(blob.sha256());
         List<Path> earlier = folder.directories(blob);
         if (!storage.holds(file, blob.length(), blob.sha256()) && !isShared(blob, earlier, file)) {
@@ -129,7 +126,7 @@ public final class BackupBlobs {
   }
 
   /** The bytes of a blob; empty if no replica has them. */
-  static Optional<byte[]> fetch(Blob blob, Source source) throws IOException {
+  private static Optional<byte[]> fetch(Blob blob, Source source) throws IOException {
     try (InputStream in = source.open(blob)) {
       byte[] content = in.readNBytes(blob.length());
       if (content.length == 0) {

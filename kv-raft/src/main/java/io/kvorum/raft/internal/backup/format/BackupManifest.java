@@ -21,6 +21,7 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.backup.storage.NoteFile;
 import io.kvorum.raft.internal.backup.storage.ObjectStorage;
+import io.kvorum.raft.internal.backup.storage.Scratch;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.check.StoreCheck;
 import io.kvorum.store.codec.StoreKeys;
@@ -123,24 +124,14 @@ public record BackupManifest(
         });
   }
 
-  /** A new directory among the temporary files of this host. */
-  public static Path scratch() throws IOException {
-    return Files.createTempDirectory("kvorum-backup");
-  }
-
   /* RocksDB opens only files of this host, so a store in a bucket is downloaded. */
   private static <T> T withDatabase(Path backup, Function<Path, T> action) {
     if (!BackupStorage.isBucket(backup)) {
       return action.apply(backup.resolve(STORE));
     }
-    try {
-      Path scratch = scratch();
-      try {
-        download(backup, scratch);
-        return action.apply(scratch);
-      } finally {
-        DurableFiles.deleteTree(scratch);
-      }
+    try (Scratch scratch = Scratch.temporary()) {
+      download(backup, scratch.directory());
+      return action.apply(scratch.directory());
     } catch (IOException e) {
       throw notCopied(backup, e);
     }

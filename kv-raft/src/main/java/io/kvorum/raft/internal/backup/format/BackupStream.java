@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a backup that a release up to 0.11 has written as a stream: a snapshot stream of the store,
@@ -26,6 +25,7 @@ public final class BackupStream {
   private static final byte[] MAGIC = "KVPARTS1".getBytes(US_ASCII);
   private static final int BLOB = 1;
   private static final int END = 0;
+  private static final String BAD_START = "the backup is damaged at the start of a large value";
 
   private BackupStream() {}
 
@@ -44,6 +44,8 @@ public final class BackupStream {
       } catch (EOFException e) {
         throw new StoreCorruptException(
             "the backup is truncated in the middle of a large value", e);
+      } catch (MalformedCommandException e) {
+        throw new StoreCorruptException(BAD_START, e);
       }
     } else {
       in.reset();
@@ -55,10 +57,9 @@ public final class BackupStream {
     for (int next = in.readByte(); next != END; next = in.readByte()) {
       byte[] head = new byte[Blob.ENCODED_BYTES];
       in.readFully(head);
-      Blob blob = next == BLOB ? blob(head) : null;
+      Blob blob = next == BLOB ? Blob.decode(head) : null;
       if (blob == null || blob.length() > BlobStore.BLOB_BYTES) {
-        throw new StoreCorruptException(
-            "the backup is damaged at the start of a large value", null);
+        throw new StoreCorruptException(BAD_START, null);
       }
       byte[] content = new byte[blob.length()];
       in.readFully(content);
@@ -66,14 +67,6 @@ public final class BackupStream {
         throw new StoreCorruptException("the backup is damaged within a large value", null);
       }
       blobs.store(blob, ByteBuffer.wrap(content));
-    }
-  }
-
-  private static @Nullable Blob blob(byte[] encoded) {
-    try {
-      return Blob.decode(encoded);
-    } catch (MalformedCommandException e) {
-      return null; // the caller reports this as damage
     }
   }
 }

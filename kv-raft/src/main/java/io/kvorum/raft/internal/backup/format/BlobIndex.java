@@ -26,20 +26,13 @@ public final class BlobIndex {
   private final boolean isWhole;
   private @Nullable Map<String, List<Path>> directories; // by hash
 
-  public BlobIndex(Path folder) {
-    this(folder, true);
-  }
-
-  private BlobIndex(Path folder, boolean isWhole) {
+  /**
+   * @param isWhole false leaves out all but the newest backup of a bucket: commits must not wait
+   *     for a long listing
+   */
+  public BlobIndex(Path folder, boolean isWhole) {
     this.folder = folder;
     this.isWhole = isWhole;
-  }
-
-  /**
-   * In a bucket, leaves out all but the newest backup: commits must not wait for a long listing.
-   */
-  public static BlobIndex ofNewest(Path folder) {
-    return new BlobIndex(folder, false);
   }
 
   public List<Path> directories(Blob blob) throws IOException {

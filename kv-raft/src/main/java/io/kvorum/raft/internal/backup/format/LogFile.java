@@ -184,90 +184,37 @@ public record LogFile(Path path, LogPosition begin) {
   }
 
   /** Begins the file: on a disk durably on return, in a bucket with its first entries. */
-  public Writer create() throws IOException {
-    Writer writer;
+  public FileAppender create() throws IOException {
+    FileAppender end;
     if (BackupStorage.of(path) instanceof ObjectStorage bucket) {
-      writer = new Writer(this, 0, new LogObject(bucket, this));
+      end = new LogObject(bucket, this);
     } else {
       checkEmpty();
-      writer = new Writer(this, 0);
+      end = DiskStorage.append(path, 0);
     }
     try {
-      writer.append(head(VERSION));
-      writer.sync();
+      end.add(head(VERSION));
+      end.sync();
       BackupStorage.of(path).sync(path.resolveSibling("."));
-      return writer;
+      return end;
     } catch (IOException | RuntimeException e) {
-      writer.close();
+      end.close();
       throw e;
     }
   }
 
-  /** Appends entries. One thread. */
-  public static final class Writer implements AutoCloseable {
-
-    private final LogFile file;
-    private final FileAppender end;
-    private long bytes;
-
-    /** Continues a file on a disk after its last whole entry, which ends at this offset. */
-    public Writer(LogFile file, long bytes) throws IOException {
-      this(file, bytes, DiskStorage.append(file.path(), bytes));
-    }
-
-    private Writer(LogFile file, long bytes, FileAppender end) {
-      this.file = file;
-      this.bytes = bytes;
-      this.end = end;
-    }
-
-    public void add(LogReplay.Entry entry) throws IOException {
-      ByteString command = entry.command();
-      ByteBuffer content =
-          command == null ? ByteBuffer.allocate(0) : command.asReadOnlyByteBuffer();
-      ByteBuffer start = ByteBuffer.allocate(START_BYTES + CRC_BYTES);
-      start.putInt(command == null ? -1 : command.size());
-      start.putLong(entry.position().term()).putLong(entry.position().index());
-      ByteBuffer crc = ByteBuffer.allocate(CRC_BYTES);
-      crc.putInt(crc(start.duplicate().flip(), content.duplicate())).flip();
-      start.putInt(crc(start.duplicate().flip()));
-      append(start.flip(), content, crc);
-    }
-
-    private void append(ByteBuffer... buffers) throws IOException {
-      for (ByteBuffer buffer : buffers) {
-        bytes += buffer.remaining();
-      }
-      end.add(buffers);
-    }
-
-    public LogFile file() {
-      return file;
-    }
-
-    /** The length of the file. */
-    public long bytes() {
-      return bytes;
-    }
-
-    /** Whether the path still leads to the file that is written, with all of its bytes. */
-    public boolean isInPlace() throws IOException {
-      return end.isInPlace();
-    }
-
-    /** Whether the next entry should begin a new file. */
-    public boolean isFull() {
-      return end.isFull();
-    }
-
-    /** Makes the added entries durable. */
-    public void sync() throws IOException {
-      end.sync();
-    }
-
-    @Override
-    public void close() throws IOException {
-      end.close();
-    }
+  /** Adds an entry at the end of a file, and returns the number of its bytes. */
+  public static long append(LogReplay.Entry entry, FileAppender end) throws IOException {
+    ByteString command = entry.command();
+    ByteBuffer content = command == null ? ByteBuffer.allocate(0) : command.asReadOnlyByteBuffer();
+    ByteBuffer start = ByteBuffer.allocate(START_BYTES + CRC_BYTES);
+    start.putInt(command == null ? -1 : command.size());
+    start.putLong(entry.position().term()).putLong(entry.position().index());
+    ByteBuffer crc = ByteBuffer.allocate(CRC_BYTES);
+    crc.putInt(crc(start.duplicate().flip(), content.duplicate())).flip();
+    start.putInt(crc(start.duplicate().flip()));
+    long bytes = (long) start.capacity() + content.remaining() + CRC_BYTES;
+    end.add(start.flip(), content, crc);
+    return bytes;
   }
 }

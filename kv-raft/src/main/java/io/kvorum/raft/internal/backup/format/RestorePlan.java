@@ -12,6 +12,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.format.Histories.Point;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.backup.storage.NoteFile;
@@ -177,7 +178,7 @@ public final class RestorePlan {
       List<LogRun> kept = new ArrayList<>(runs);
       if (!kept.isEmpty()) {
         LogRun last = kept.remove(kept.size() - 1);
-        Commit end = follow(last.end(), entry -> {});
+        Commit end = follow(last.end(), (file, entry) -> true);
         kept.add(new LogRun(last.begin(), end, last.history()));
       }
       keptRuns = kept;
@@ -185,8 +186,17 @@ public final class RestorePlan {
     return keptRuns;
   }
 
+  /** The last commit that is kept and not set aside, as in {@link #keptRuns}. */
+  public Optional<Point> newest() throws IOException {
+    return Stream.concat(
+            backups.stream().map(backup -> new Point(backup.history(), backup.backup().last())),
+            keptRuns().stream().map(run -> new Point(run.history(), run.end())))
+        .filter(point -> !histories.isSetAside(point.commit().position()))
+        .max(Comparator.comparing(point -> point.commit().position(), Positions.ORDER));
+  }
+
   /** Reads on through the files that begin exactly where the one before ends. Lists nothing. */
-  public Commit follow(Commit from, Consumer<LogReplay.Entry> visitor) throws IOException {
+  public Commit follow(Commit from, LogFile.Visitor visitor) throws IOException {
     AtomicLong timestamp = new AtomicLong(from.timestamp());
     LogPosition last = from.position();
     while (true) {
@@ -195,9 +205,8 @@ public final class RestorePlan {
         last =
             file.read(
                     (same, entry) -> {
-                      visitor.accept(entry);
                       timestamp.set(estimate(timestamp.get(), entry));
-                      return true;
+                      return visitor.visit(file, entry);
                     })
                 .last();
       } catch (NoSuchFileException e) {

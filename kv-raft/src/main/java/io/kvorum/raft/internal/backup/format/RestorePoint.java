@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup.format;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.MvccStore;
-import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,16 +94,6 @@ public record RestorePoint(
   /** Where the backups of a group are. */
   public static Path of(Path folder, String group) {
     return group.equals(FIRST) ? ofFirst(folder) : folder.resolve("groups").resolve(group);
-  }
-
-  /**
-   * The newest restore point of a folder at or before a timestamp.
-   *
-   * @throws InvalidArgumentException if there is none
-   * @throws StoreCorruptException if the file that lists the restore points was changed
-   */
-  public static RestorePoint newest(Path folder, long upTo) throws IOException {
-    return new RestorePoints(folder).newest(upTo);
   }
 
   /** Whether a restore to a timestamp takes all groups, and not backups of the old layout. */

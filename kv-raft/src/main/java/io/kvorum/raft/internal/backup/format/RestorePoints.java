@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
 import io.kvorum.raft.internal.backup.storage.DiskStorage;
 import io.kvorum.raft.internal.backup.storage.FileAppender;
-import io.kvorum.raft.internal.backup.storage.FolderLocks;
 import io.kvorum.raft.internal.backup.storage.NoteFile;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
@@ -248,7 +247,12 @@ public final class RestorePoints {
     return newest(isAlone ? Math.max(upTo, all.getFirst().ts()) : upTo);
   }
 
-  /** See {@link RestorePoint#newest}. */
+  /**
+   * The newest restore point at or before a timestamp.
+   *
+   * @throws InvalidArgumentException if there is none
+   * @throws StoreCorruptException if the file that lists the restore points was changed
+   */
   public RestorePoint newest(long upTo) {
     int count = all.size();
     while (count > 0 && all.get(count - 1).ts() > upTo) {
@@ -275,8 +279,8 @@ public final class RestorePoints {
   /** Adds a restore point, durably on return. */
   public static void add(Path folder, RestorePoint point, SortedSet<String> omitted, Ticker ticker)
       throws IOException {
-    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
-      refuseLaterFormat(folder);
+    try (BackupStorage.Lock lock = BackupStorage.awaitLock(folder, ticker)) {
+      boolean _ = isNewest(folder, point); // refuses a later format; a damaged note is replaced
       if (BackupStorage.isBucket(folder)) {
         addInBucket(folder, point);
       } else {
@@ -308,14 +312,6 @@ public final class RestorePoints {
     storage.replace(file(folder), (text + line(point)).getBytes(ISO_8859_1));
   }
 
-  private static void refuseLaterFormat(Path folder) throws IOException {
-    try {
-      List<Newest> _ = note(folder).read(Newest::decode);
-    } catch (StoreCorruptException e) {
-      // A damaged note is replaced.
-    }
-  }
-
   /* Up to the end of the last line. The file grows by the minute, so it is read from its end. */
   private static long wholeBytes(Path file) throws IOException {
     if (!Files.exists(file)) {
@@ -340,7 +336,7 @@ public final class RestorePoints {
    */
   public static void retain(Path folder, Predicate<RestorePoint> stays, Ticker ticker)
       throws IOException {
-    try (BackupStorage.Lock lock = FolderLocks.await(folder, ticker)) {
+    try (BackupStorage.Lock lock = BackupStorage.awaitLock(folder, ticker)) {
       RestorePoints restorePoints = new RestorePoints(folder);
       long given = restorePoints.all.stream().takeWhile(stays.negate()).count();
       for (Map.Entry<Path, Integer> page : restorePoints.pages.entrySet()) {

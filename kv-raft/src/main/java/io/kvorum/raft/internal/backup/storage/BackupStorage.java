@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup.storage;
 
+import io.kvorum.api.StoreLockedException;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -23,6 +28,23 @@ public interface BackupStorage {
   /** Whether a path lies in a bucket. Asks no server. */
   static boolean isBucket(Path path) {
     return path.getFileSystem() instanceof ObjectStorage;
+  }
+
+  /** As {@link #lock}, but waits ten seconds for another writer. */
+  static Lock awaitLock(Path directory, Ticker ticker) throws IOException {
+    Deadline deadline = ticker.deadline(Duration.ofSeconds(10));
+    while (true) {
+      try {
+        return of(directory).lock(directory);
+      } catch (StoreLockedException e) {
+        if (deadline.hasPassed()) {
+          throw e;
+        }
+        ticker.pause(
+            TimeUnit.MILLISECONDS.toNanos(50),
+            "while waiting for another writer to release " + directory);
+      }
+    }
   }
 
   /** Keeps other writers out of a directory until it is closed. */
@@ -65,7 +87,7 @@ public interface BackupStorage {
   /**
    * Locks a directory that was {@link #create created}.
    *
-   * @throws io.kvorum.api.StoreLockedException if another writer has the lock
+   * @throws StoreLockedException if another writer has the lock
    */
   Lock lock(Path directory) throws IOException;
 

@@ -8,24 +8,18 @@ import java.util.function.Supplier;
 /** Ends a thread's waits for a bucket that is away. A {@code Path} carries no cancellation. */
 public final class BucketWaits {
 
-  private static final ThreadLocal<Cancellation> CANCEL = new ThreadLocal<>();
+  private static final ScopedValue<Cancellation> CANCEL = ScopedValue.newInstance();
 
   private BucketWaits() {}
 
-  /** Runs a call whose waits end with the cancellation. Calls do not nest. */
+  /** Runs a call whose waits end with the cancellation. */
   public static <T> T until(Cancellation cancel, Supplier<T> call) {
-    CANCEL.set(cancel);
-    try {
-      return call.get();
-    } finally {
-      CANCEL.remove();
-    }
+    return ScopedValue.where(CANCEL, cancel).call(call::get);
   }
 
   /** Throws CancelledException if the calling thread is to wait no longer. */
   public static void check() {
-    Cancellation cancel = CANCEL.get();
-    if (cancel != null && cancel.isCancelled()) {
+    if (CANCEL.orElse(Cancellation.NEVER).isCancelled()) {
       throw new CancelledException("the backup was cancelled while its bucket was unavailable");
     }
   }

@@ -13,7 +13,7 @@ import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Reply;
-import io.kvorum.raft.internal.backup.Archivable;
+import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.client.group.GroupOutcomes;
@@ -581,9 +581,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   /** The checkpoints and the log of the group, for one backup. */
-  public Archivable log() {
-    return new RemoteLog(
-        context.id(), this::currentMember, timestamps(), lifecycle::isClosing, scheduler);
+  public LogSource log() {
+    return new RemoteLog(this::currentMember, timestamps(), lifecycle::isClosing, scheduler);
   }
 
   /* A member that has just caught up with the group. */

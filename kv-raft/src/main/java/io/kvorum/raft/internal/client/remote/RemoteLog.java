@@ -7,9 +7,9 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.checkpoint.CheckpointExport.Hold;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.LogArchiver;
 import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.group.read.TimestampSource;
@@ -22,9 +22,6 @@ import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.InputStream;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -37,11 +34,10 @@ import org.jspecify.annotations.Nullable;
  * members have the same committed entries, so any other member can go on. The thread of one {@link
  * LogArchiver} reads the log; any thread may copy a checkpoint or ask for the group's progress.
  */
-final class RemoteLog implements LogSource, Archivable {
+final class RemoteLog implements LogSource {
 
   private static final long NO_ENTRIES = -1;
 
-  private final String node;
   private final Supplier<RemoteReplica> members;
   private final TimestampSource timestamps;
   private final Cancellation closing;
@@ -56,12 +52,10 @@ final class RemoteLog implements LogSource, Archivable {
    * @param members finds a member that answers
    */
   RemoteLog(
-      String node,
       Supplier<RemoteReplica> members,
       TimestampSource timestamps,
       Cancellation closing,
       Scheduler scheduler) {
-    this.node = node;
     this.members = members;
     this.timestamps = timestamps;
     this.closing = closing;
@@ -69,19 +63,8 @@ final class RemoteLog implements LogSource, Archivable {
   }
 
   @Override
-  public LogSource source() {
-    return this;
-  }
-
-  @Override
   public CompletableFuture<Long> newest(Deadline deadline) {
     return timestamps.newest(deadline);
-  }
-
-  /** Only a replica has a backup age. */
-  @Override
-  public LogArchiver archive(Path folder, Duration every, Consumer<Instant> whenKept) {
-    return LogArchiver.ofRemote(node, this, folder, every, scheduler);
   }
 
   private RemoteReplica member() {
@@ -160,6 +143,12 @@ final class RemoteLog implements LogSource, Archivable {
   }
 
   @Override
+  public boolean wasSkipped(long ts) {
+    ArchiveProto.Builder step = ArchiveProto.newBuilder().setLogFrom(NO_ENTRIES).setSkipped(ts);
+    return ask(member(), step).getOldest() != 0;
+  }
+
+  @Override
   public LogReplay.@Nullable Entry entry(long index) {
     if (page.isEmpty() || page.element().getPosition().getSecond() != index) {
       page.clear();
@@ -188,19 +177,7 @@ final class RemoteLog implements LogSource, Archivable {
   }
 
   @Override
-  public CheckpointExport.Source open() {
-    return copy(withNewCheckpoint());
-  }
-
-  @Override
   public CheckpointExport.Source open(Consumer<Hold> behind) {
-    RemoteReplica replica = withNewCheckpoint();
-    behind.accept(
-        new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle()));
-    return copy(replica);
-  }
-
-  private RemoteReplica withNewCheckpoint() {
     RemoteReplica replica = member();
     Deadline deadline = scheduler.deadline(RemoteReplica.TIMEOUT);
     long applied =
@@ -210,10 +187,8 @@ final class RemoteLog implements LogSource, Archivable {
         throw new UnavailableException("could not take a checkpoint for the backup", null);
       }
     }
-    return replica;
-  }
-
-  private CheckpointExport.Source copy(RemoteReplica replica) {
+    behind.accept(
+        new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle()));
     ResultProto copy = ask(replica, ArchiveProto.newBuilder().setCopy(true));
     return new RemoteCopy(replica, copy.getHandle(), copy.getContent().toByteArray());
   }

@@ -8,7 +8,6 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.ProcessName;
 import io.kvorum.api.internal.time.SkippedTime;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.ClusterGroups;
 import io.kvorum.raft.internal.backup.SingleBackup;
@@ -364,33 +363,14 @@ public final class RemoteCluster implements AutoCloseable {
     return router == routes().router() ? kv(null) : router.client(settings.timeout());
   }
 
-  /** As {@link io.kvorum.raft.KvNode#backup}, into a folder of this host. */
-  public Backup backup(Path folder) {
-    return singleBackup(folder).take();
-  }
-
-  /** As {@link io.kvorum.raft.KvNode#backupWithoutMajority}, for the node that a command asks. */
-  public Backup backupWithoutMajority(Path folder) {
-    return singleBackup(folder).takeWithoutMajority(this::checkpoint);
-  }
-
-  private SingleBackup singleBackup(Path folder) {
+  /** As {@link SingleBackup#take}, into a folder of this host. */
+  public Backup backup(Path folder, boolean needsMajority) {
     ClusterGroups groups =
         new RemoteGroups(
-            replica(null),
+            name -> replica(name.equals(RestorePoint.FIRST) ? null : name),
             name -> name.equals(RestorePoint.FIRST) ? first() : additional(name),
             settings.timeout());
-    return new SingleBackup(id, groups, folder, Cancellation.NEVER, scheduler);
-  }
-
-  private Optional<CheckpointExport.Source> checkpoint(String group) {
-    RemoteReplica replica;
-    try {
-      replica = replica(group.equals(RestorePoint.FIRST) ? null : group);
-    } catch (UnavailableException e) {
-      return Optional.empty(); // the backup names the group
-    }
-    return Optional.of(replica.checkpoint());
+    return new SingleBackup(id, groups, folder, Cancellation.NEVER, scheduler).take(needsMajority);
   }
 
   /**

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.admin;
 
-import io.kvorum.raft.internal.backup.Archivable;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.internal.backup.ClusterGroups;
+import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
@@ -13,6 +15,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -21,18 +24,23 @@ import java.util.function.Predicate;
 /** The groups of a running store, as seen by a backup of the kv command. One thread. */
 final class RemoteGroups implements ClusterGroups {
 
+  private final Function<String, RemoteReplica> replicas;
   private final RemoteReplica node;
   private final Function<String, RemoteGroup> clients;
   private final Duration timeout;
-  private final Map<String, Archivable> logs = new HashMap<>();
+  private final Map<String, LogSource> logs = new HashMap<>();
   private Set<String> hosted = Set.of();
 
   /**
-   * @param node finds the groups and the moments
+   * @param replicas those of the asked node, which finds the groups and the moments
    * @param clients the client of a group, also of {@link RestorePoint#FIRST}
    */
-  RemoteGroups(RemoteReplica node, Function<String, RemoteGroup> clients, Duration timeout) {
-    this.node = node;
+  RemoteGroups(
+      Function<String, RemoteReplica> replicas,
+      Function<String, RemoteGroup> clients,
+      Duration timeout) {
+    this.replicas = replicas;
+    this.node = replicas.apply(RestorePoint.FIRST);
     this.clients = clients;
     this.timeout = timeout;
   }
@@ -48,8 +56,14 @@ final class RemoteGroups implements ClusterGroups {
   }
 
   @Override
-  public Set<String> known() {
-    return hosted;
+  public Optional<CheckpointExport.Source> ownCheckpoint(String name) {
+    RemoteReplica replica;
+    try {
+      replica = replicas.apply(name);
+    } catch (UnavailableException e) {
+      return Optional.empty(); // the backup names the group
+    }
+    return Optional.of(replica.checkpoint());
   }
 
   @Override
@@ -58,7 +72,7 @@ final class RemoteGroups implements ClusterGroups {
   }
 
   @Override
-  public Archivable get(String name) {
+  public LogSource get(String name) {
     return logs.computeIfAbsent(name, missing -> clients.apply(name).log());
   }
 

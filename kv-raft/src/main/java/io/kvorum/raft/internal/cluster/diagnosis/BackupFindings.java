@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.cluster.diagnosis;
 
 import io.kvorum.api.DiskError;
 import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.BackupAge;
 import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
@@ -29,13 +29,13 @@ record BackupFindings(Map<String, FindingsProto.Backups> nodes) {
   private static final Duration OLD = Duration.ofMinutes(5);
 
   /** The report of one node. */
-  static FindingsProto.Backups describe(BackupStatus status, Backups ofFirst) {
+  static FindingsProto.Backups describe(BackupStatus status, BackupAge ofFirst) {
     FindingsProto.Backups.Builder report =
         FindingsProto.Backups.newBuilder()
             .setKeeps(status.isKeeper())
             .setOldestTs(status.isKeeper() ? ofFirst.oldestTs() : 0)
-            .setKnowsAge(ofFirst.knowsAge())
-            .setAgeMillis(ofFirst.age().orElse(Duration.ZERO).toMillis());
+            .setKnowsAge(ofFirst.isKnown())
+            .setAgeMillis(ofFirst.get().orElse(Duration.ZERO).toMillis());
     status.problem().map(DiskError::reason).ifPresent(report::setProblem);
     status.fullBackupAge().map(Duration::toMillis).ifPresent(report::setFullAgeMillis);
     return report.build();

@@ -9,7 +9,7 @@ import io.kvorum.api.internal.text.CommandText;
 import io.kvorum.api.internal.text.KeyText;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.BackupStatus;
-import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.BackupAge;
 import io.kvorum.raft.internal.client.group.GroupClient;
 import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
@@ -61,7 +61,7 @@ public final class NodeFindings {
   public NodeFindings(
       Replicas replicas,
       Sharding sharding,
-      Backups ofFirst,
+      BackupAge ofFirst,
       Supplier<Optional<BackupStatus>> backups) {
     this.context = replicas.first().context();
     this.replicas = replicas;

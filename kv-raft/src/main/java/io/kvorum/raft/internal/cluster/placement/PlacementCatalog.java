@@ -52,6 +52,12 @@ public record PlacementCatalog(long version, PlacementProto content) {
     return new TreeMap<>(content.getGroupsMap());
   }
 
+  /** The groups that a node has noted as its own, because other nodes may not know them. */
+  public Set<String> unplaced(String node) {
+    String names = content.getUnplacedMap().get(node);
+    return names == null ? Set.of() : Set.of(names.split(",", -1));
+  }
+
   /** Whether a node is to have a replica of a group. */
   public boolean wants(String group, String node) {
     PlacementProto.Group placed = content.getGroupsMap().get(group);

@@ -9,7 +9,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.SnapshotFormatException;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
@@ -26,9 +25,9 @@ import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.format.Stage;
+import io.kvorum.raft.internal.backup.storage.Scratch;
 import io.kvorum.raft.internal.cluster.shard.Sharding;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
-import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,8 +45,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Fills an empty store from a backup, and a directory with the blobs that the store refers to. */
-public final class Restore {
+/**
+ * Fills an empty store from a backup, and a directory with the blobs that the store refers to.
+ *
+ * @param blobs gets the bytes of large values that are kept beside the log
+ * @param scratch a name for a folder on the store's disk, which is gone after each call. The store
+ *     links the table files that it installs, so it gets copies there: damage to its files must not
+ *     reach the backup
+ */
+public record Restore(CheckpointableStore store, LocalBlobs blobs, Path scratch) {
 
   private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
 
@@ -68,14 +74,10 @@ public final class Restore {
     OF_A_RUN
   }
 
-  private Restore() {}
-
   /** Fills the store with the first group of any source. Otherwise as {@link #fill}. */
-  public static First fillFirst(
-      CheckpointableStore store, LocalBlobs blobs, Path source, long upTo, Path scratch)
-      throws IOException {
+  public First fillFirst(Path source, long upTo) throws IOException {
     if (!RestorePoint.restoresAll(source, upTo)) {
-      return new First(fill(store, blobs, source, upTo, scratch), null);
+      return new First(fill(source, upTo), null);
     }
     RestorePoints points = new RestorePoints(source);
     RestorePoint point = points.at(upTo);
@@ -84,10 +86,10 @@ public final class Restore {
       LOG.warn("the restored groups {} may lack acknowledged writes", point.behind());
     }
     if (!point.isInOneGroup()) {
-      Commit last = fillOneOfAll(store, blobs, first, point.firstTs(), scratch);
+      Commit last = fillOneOfAll(first, point.firstTs());
       return new First(new Commit(point.ts(), last.position()), point);
     }
-    Commit last = fromFolder(store, blobs, first, upTo, End.OF_ALL_COMMITS, scratch);
+    Commit last = fromFolder(first, upTo, End.OF_ALL_COMMITS);
     if (Sharding.hasRoutedGroups(store)) { // and they have no restore point yet
       point = points.newest(upTo);
       RestorePlan plan = new RestorePlan(first);
@@ -96,7 +98,7 @@ public final class Restore {
               plan.base(point.firstTs(), any -> {}).orElseThrow(() -> noBase(plan)),
               (file, entry) -> true);
       long alone = point.inOneGroupUntil(walk.routeChanges(), walk.end().timestamp());
-      last = fromFolder(store, blobs, first, alone, End.OF_A_RUN, scratch);
+      last = fromFolder(first, alone, End.OF_A_RUN);
     }
     return new First(last, point);
   }
@@ -107,40 +109,30 @@ public final class Restore {
    * @param source the folder of all groups
    * @param upTo the wanted time, which a group without routes comes as close to as it can
    */
-  public static Commit fillAdditional(
-      CheckpointableStore store,
-      LocalBlobs blobs,
-      Path source,
-      String group,
-      RestorePoint point,
-      long upTo,
-      Path scratch) {
+  public Commit fillAdditional(Path source, String group, RestorePoint point, long upTo) {
     Path own = RestorePoint.of(source, group);
     if (point.apart().contains(group)) {
-      Commit last = fromFolder(store, blobs, own, upTo, End.OF_A_RUN, scratch);
+      Commit last = fromFolder(own, upTo, End.OF_A_RUN);
       // Keys that have moved in since the restore point are restored in their former group.
       return last.timestamp() > point.ts() && StateReads.held(store).holdings().isPresent()
-          ? fromFolder(store, blobs, own, point.ts(), End.OF_A_RUN, scratch)
+          ? fromFolder(own, point.ts(), End.OF_A_RUN)
           : last;
     }
-    return new Commit(point.ts(), fillOneOfAll(store, blobs, own, point.ts(), scratch).position());
+    return new Commit(point.ts(), fillOneOfAll(own, point.ts()).position());
   }
 
   /**
    * Fills the store.
    *
-   * @param blobs gets the bytes of large values that are kept beside the log
    * @param source a group's folder, one backup of it, or a file with a backup stream
    * @param upTo the last commit timestamp that is wanted; {@link MvccStore#LATEST} for everything.
    *     Only a folder has more than one moment
-   * @param scratch a name for a folder on the store's disk, which is gone on return
    * @return the last commit that the store holds now
    * @throws InvalidArgumentException if there is no backup, or no backup that is old enough
    * @throws StoreCorruptException if a file was cut, changed or lost, naming it; or if the commits
    *     before the wanted commit are not in the folder
    */
-  public static Commit fill(
-      CheckpointableStore store, LocalBlobs blobs, Path source, long upTo, Path scratch) {
+  public Commit fill(Path source, long upTo) {
     boolean isFolder = Files.isDirectory(source) && !BackupManifest.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
@@ -149,16 +141,16 @@ public final class Restore {
               + " folder instead");
     }
     if (isFolder) {
-      return fromFolder(store, blobs, source, upTo, End.OF_ALL_COMMITS, scratch);
+      return fromFolder(source, upTo, End.OF_ALL_COMMITS);
     } else if (Files.isDirectory(source)) {
       BackupManifest backup = BackupManifest.read(source);
       try (Scratch copy = new Scratch(scratch)) {
         backup.copyStore(scratch);
         store.installCheckpoint(scratch);
       }
-      fillBlobs(store, blobs, source, backup);
+      fillBlobs(source, backup);
     } else {
-      stream(store, blobs, source);
+      stream(source);
     }
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
@@ -170,9 +162,8 @@ public final class Restore {
    * @throws StoreCorruptException as {@link #fill}, and if the folder ends before the moment:
    *     another group may have the rest of a transaction
    */
-  public static Commit fillOneOfAll(
-      CheckpointableStore store, LocalBlobs blobs, Path source, long moment, Path scratch) {
-    return fromFolder(store, blobs, source, moment, End.REFUSED, scratch);
+  public Commit fillOneOfAll(Path source, long moment) {
+    return fromFolder(source, moment, End.REFUSED);
   }
 
   /**
@@ -200,36 +191,15 @@ public final class Restore {
     return own;
   }
 
-  /* The store links the table files that it installs, so it gets copies: damage to its files must
-   * not reach the backup. */
-  private record Scratch(Path directory) implements AutoCloseable {
-
-    @Override
-    public void close() {
-      try {
-        DurableFiles.deleteTree(directory);
-      } catch (IOException e) {
-        throw new StoreFailedException(
-            "could not delete " + directory + ": " + DiskError.reason(e), e);
-      }
-    }
-  }
-
-  private static Commit fromFolder(
-      CheckpointableStore store, LocalBlobs blobs, Path folder, long upTo, End end, Path scratch) {
+  private Commit fromFolder(Path folder, long upTo, End end) {
     try {
-      Commit _ =
-          Folders.despitePruning(
-              folder, () -> replay(store, blobs, folder, upTo, end, scratch), any -> true);
-      return new Commit(store.lastCommitTs(), store.appliedPosition());
+      return Folders.despitePruning(folder, () -> replay(folder, upTo, end), any -> true);
     } catch (IOException e) {
       throw Folders.unreadable(folder, e);
     }
   }
 
-  private static Commit replay(
-      CheckpointableStore store, LocalBlobs blobs, Path folder, long upTo, End end, Path scratch)
-      throws IOException {
+  private Commit replay(Path folder, long upTo, End end) throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     BackupManifest base;
     try (Scratch copy = new Scratch(scratch)) {
@@ -251,11 +221,11 @@ public final class Restore {
         throw refusal(plan, missing.get());
       }
     }
-    fillBlobs(store, blobs, folder, base);
+    fillBlobs(folder, base);
     plan.damaged()
         .values()
         .forEach(damage -> LOG.warn("the restore skipped a damaged backup: {}", damage));
-    return walk.end();
+    return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
 
   private static String beforeMoment(RestorePlan.Walk walk, long moment) {
@@ -294,13 +264,12 @@ public final class Restore {
         null);
   }
 
-  private static void fillBlobs(
-      CheckpointableStore store, LocalBlobs blobs, Path source, BackupManifest base) {
+  private void fillBlobs(Path source, BackupManifest base) {
     Set<Blob> wanted = new LinkedHashSet<>();
     long _ = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();
     try (Stage stage = Stage.ofBlobs("restoring", wanted)) {
-      BlobIndex index = new BlobIndex(source);
+      BlobIndex index = new BlobIndex(source, true);
       for (Blob blob : wanted) {
         List<Path> directories = index.directories(blob);
         Optional<byte[]> content = BackupBlobs.find(blob, directories);
@@ -321,7 +290,7 @@ public final class Restore {
     }
   }
 
-  private static void stream(CheckpointableStore store, LocalBlobs blobs, Path file) {
+  private void stream(Path file) {
     try (Stage stage = Stage.begin("restoring", "bytes", Files.size(file));
         InputStream in =
             new BufferedInputStream(stage.counting(Files.newInputStream(file)), 1 << 16)) {

@@ -98,7 +98,7 @@ public final class RestoredDirectory {
     try (DirectoryLock lock = DirectoryLock.take(root);
         CheckpointableStore store = StoppedReplica.openStore(root, ofGroup.node().environment())) {
       lock.mark();
-      Commit last = Restore.fill(store, blobs, source, MvccStore.LATEST, root.resolve(SCRATCH));
+      Commit last = new Restore(store, blobs, root.resolve(SCRATCH)).fill(source, MvccStore.LATEST);
       check.accept(store);
       HistoryFork.beginInCluster(
           store, root, ofGroup.cluster(), forkedAt, ofGroup.node().scheduler());
@@ -136,7 +136,7 @@ public final class RestoredDirectory {
     BlobStore blobs = BlobStore.open(root.resolve("parts"));
     Restore.First first;
     try (CheckpointableStore store = openStore(root.resolve("store"))) {
-      first = Restore.fillFirst(store, blobs, source, upTo, root.resolve(SCRATCH));
+      first = new Restore(store, blobs, root.resolve(SCRATCH)).fillFirst(source, upTo);
       RestorePoint moment = first.point();
 
       HistoryFork.begin(
@@ -175,7 +175,7 @@ public final class RestoredDirectory {
       lock.mark();
       try (CheckpointableStore store = openStore(folder.path().resolve("store"))) {
         Path scratch = folder.path().resolve(SCRATCH);
-        Commit last = Restore.fillAdditional(store, blobs, source, name, point, upTo, scratch);
+        Commit last = new Restore(store, blobs, scratch).fillAdditional(source, name, point, upTo);
         HistoryFork.begin(
             store,
             folder.path(),

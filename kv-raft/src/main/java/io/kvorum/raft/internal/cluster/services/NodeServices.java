@@ -5,19 +5,15 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.Routes;
-import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.api.internal.call.Preconditions;
-import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
-import io.kvorum.raft.internal.backup.Backups;
-import io.kvorum.raft.internal.backup.ClusterGroups;
 import io.kvorum.raft.internal.backup.SingleBackup;
-import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.folder.Pruning;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.remote.ClientContext;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
@@ -58,7 +54,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -108,11 +103,11 @@ public final class NodeServices implements NodeExtension {
             context.threads(),
             context.settings().requestTimeout());
     this.monitor = new ClusterMonitor(context, replicas, sharding);
-    this.replicaCalls = new ReplicaCalls(context, replicas, sharding, monitor);
+    this.control = new PlacementControl(context, first, sharding, monitor);
+    this.replicaCalls = new ReplicaCalls(context, replicas, sharding, monitor, control);
     this.leaderCalls = new LeaderCalls(context, first, sharding, monitor);
     this.reconciler =
         new Reconciler(context, replicas, sharding, monitor, replicaCalls, leaderCalls);
-    this.control = new PlacementControl(context, first, sharding, monitor);
     sharding.register();
     this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv());
     this.restore = new GroupRestore(replicas, sharding, control);
@@ -120,7 +115,7 @@ public final class NodeServices implements NodeExtension {
         new ClusterDiagnosis(
             first,
             this::poll,
-            new NodeFindings(replicas, sharding, firstAdmin.backups(), this::backupStatus));
+            new NodeFindings(replicas, sharding, firstAdmin.backups().age(), this::backupStatus));
     diagnosis.register(context.threads().background());
     RouteCalls.register(
         first.dispatcher(),
@@ -244,19 +239,8 @@ public final class NodeServices implements NodeExtension {
     sharding.retire(name, timeout);
   }
 
-  /** See {@link io.kvorum.raft.KvNode#backup}. */
-  public Backup backup(Path folder) {
-    return singleBackup(folder).take();
-  }
-
-  /** See {@link io.kvorum.raft.KvNode#backupWithoutMajority}. */
-  public Backup backupWithoutMajority(Path folder) {
-    return singleBackup(folder)
-        .takeWithoutMajority(
-            name -> Optional.ofNullable(backups().get(name)).map(own -> own.source().open()));
-  }
-
-  private SingleBackup singleBackup(Path folder) {
+  /** A backup that this node is to take. */
+  public SingleBackup backup(Path folder) {
     Lifecycle lifecycle = first.state().lifecycle();
     lifecycle.check();
     return new SingleBackup(
@@ -265,18 +249,11 @@ public final class NodeServices implements NodeExtension {
 
   /** See {@link io.kvorum.raft.KvNode#keepClusterBackups}. */
   public ClusterBackup keepClusterBackups(
-      Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
+      Path folder, Duration every, @Nullable Pruning retention) {
     Preconditions.notNull(folder, "folder");
     first.state().lifecycle().check();
     BackupKeeper keeper =
-        new BackupKeeper(
-            context.id(),
-            firstAdmin.backups(),
-            new KeeperHost(),
-            folder,
-            every,
-            retention,
-            context.scheduler());
+        new BackupKeeper(context.id(), this::kept, folder, every, retention, context.scheduler());
     keeper.start(context.settings().requestTimeout());
     keepers.removeIf(BackupKeeper::isClosed);
     keepers.add(keeper);
@@ -316,21 +293,8 @@ public final class NodeServices implements NodeExtension {
   }
 
   /** The groups as a new backup sees them. */
-  public ClusterGroups kept() {
-    return new KeptGroups(
-        this::backups,
-        replicas.additional().keySet(),
-        sharding,
-        monitor,
-        context.settings().requestTimeout());
-  }
-
-  private Map<String, Backups> backups() {
-    Map<String, Backups> all = new TreeMap<>(Map.of(RestorePoint.FIRST, firstAdmin.backups()));
-    for (String name : replicas.additional().keySet()) {
-      answering(name).ifPresent(own -> all.put(name, ReplicaAdmin.of(own).backups()));
-    }
-    return all;
+  public BackupKeeper.Host kept() {
+    return new KeptGroups(firstAdmin.backups(), replicas, this::answering, sharding, monitor);
   }
 
   private MvccStore openSmall(Path folder) {
@@ -456,27 +420,5 @@ public final class NodeServices implements NodeExtension {
     keepers.forEach(ClusterBackup::close);
     sharding.close();
     reconciler.close();
-  }
-
-  private final class KeeperHost implements BackupKeeper.Host {
-    @Override
-    public Map<String, Backups> replicas() {
-      return backups();
-    }
-
-    @Override
-    public ClusterGroups groups() {
-      return kept();
-    }
-
-    @Override
-    public boolean hasRoutedGroups() {
-      return !sharding.knownGroups().isEmpty();
-    }
-
-    @Override
-    public void fail(StoreFailedException reason) {
-      first.state().fail(reason);
-    }
   }
 }

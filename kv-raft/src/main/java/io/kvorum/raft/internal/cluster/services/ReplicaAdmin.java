@@ -2,9 +2,7 @@
 package io.kvorum.raft.internal.cluster.services;
 
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.BackupSource;
-import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.client.group.Relocation;
 import io.kvorum.raft.internal.cluster.diagnosis.PrefixSizes;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
@@ -13,7 +11,6 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.SizesProto;
 import io.kvorum.raft.internal.net.protocol.Protos;
 import io.kvorum.raft.internal.node.HostedReplica;
 import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.node.replica.ReplicaState;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.node.service.OperatorCalls;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -25,7 +22,7 @@ public final class ReplicaAdmin implements Replica.Attachment {
   private static final Duration SIZES_TIMEOUT = Duration.ofSeconds(30);
 
   private final ReplicatedKv kv;
-  private final Backups backups;
+  private final ReplicaLog backups;
   private final OperatorCalls calls;
 
   /**
@@ -35,26 +32,11 @@ public final class ReplicaAdmin implements Replica.Attachment {
    */
   public ReplicaAdmin(Replica replica, ReplicatedKv kv) {
     NodeContext context = replica.context();
-    ReplicaState state = replica.state();
-    BackupSource source =
-        new BackupSource(
-            state.machine(),
-            replica.server(),
-            state.store(),
-            state.applied()::last,
-            () -> replica.health().isCurrent(),
-            deadline -> replica.readTimestamps().newest(deadline),
-            deadline -> replica.urgently(new Request.Clock(0), deadline),
-            state.lifecycle()::isClosing,
-            replica.blobs(),
-            context.blobs().readers(),
-            context.scheduler());
     this.kv = kv;
-    this.backups =
-        new Backups(context.id(), source, context.directory().root(), context.scheduler());
+    this.backups = new ReplicaLog(replica);
     this.calls =
         new OperatorCalls(
-            source,
+            backups,
             new Relocation(replica.largeReads(), replica.writes(), context.threads().background()),
             replica::report,
             context.threads().background(),
@@ -90,13 +72,13 @@ public final class ReplicaAdmin implements Replica.Attachment {
     return kv;
   }
 
-  public Backups backups() {
+  public BackupSource backups() {
     return backups;
   }
 
   @Override
   public void beforeClose() {
-    backups.close();
+    backups.closeArchivers();
   }
 
   @Override

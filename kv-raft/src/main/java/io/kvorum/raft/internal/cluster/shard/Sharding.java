@@ -14,7 +14,7 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.backup.Archivable;
+import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.OneRange;
@@ -368,7 +368,7 @@ public final class Sharding {
   }
 
   /** The checkpoints and the log of a group on other nodes, for one backup. */
-  public Archivable remoteLog(String group) {
+  public LogSource remoteLog(String group) {
     return shards.far(group).log();
   }
 

@@ -22,7 +22,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * The {@link Span spans} of the entries that this replica has applied itself, from the watermark
- * on. Any thread reads; the thread that applies writes.
+ * on. Skipped timestamps stay beyond it, because a folder of backups may hold one of them. Any
+ * thread reads; the thread that applies writes.
  *
  * <pre>
  *   TIMELINE := (u8 kind, from 1   u64 from   u64 to)*      a cut or unknown record is ignored
@@ -30,7 +31,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
  */
 public final class Timeline {
 
-  /** About 10 MiB. Beyond it, the spans that have ended first are dropped. */
+  /** About 10 MiB. Beyond it, the spans that have ended first are dropped, and leaps last. */
   static final int MAX_SPANS = 65_536;
 
   private static final int SPAN_BYTES = 1 + 2 * Long.BYTES;
@@ -147,10 +148,18 @@ public final class Timeline {
   private List<Span> trim(long watermark) {
     List<Span> all = new ArrayList<>();
     KINDS.forEach(kind -> endsOf(kind).forEach((from, to) -> all.add(new Span(kind, from, to))));
-    all.sort(Comparator.comparingLong(Span::to).reversed());
-    List<Span> kept = all.stream().filter(span -> span.to() > watermark).limit(MAX_SPANS).toList();
+    all.sort(Comparator.comparing(Timeline::isLeap).thenComparingLong(Span::to).reversed());
+    List<Span> kept =
+        all.stream()
+            .filter(span -> isLeap(span) || span.to() > watermark)
+            .limit(MAX_SPANS)
+            .toList();
     all.subList(kept.size(), all.size()).forEach(span -> endsOf(span.kind()).remove(span.from()));
     return kept;
+  }
+
+  private static boolean isLeap(Span span) {
+    return span.kind() == Span.Kind.SKIPPED && span.from() < span.to();
   }
 
   private static byte[] encode(List<Span> spans) {

@@ -106,8 +106,7 @@ final class ReadSide {
             context.threads().readers(),
             context.settings().retention());
     this.commits =
-        new StoredCommits(
-            state.store(), new ForkCheck(state.store(), state.events().timeline()::wasSkipped));
+        new StoredCommits(state.store(), new ForkCheck(state.store(), state::wasSkipped));
     this.watches =
         new Watches(context.id(), commits, state.applied(), scheduler, state.clock()::millis);
     this.blobSource = new BlobSource(context.blobs(), true, others, handle.links());

@@ -118,4 +118,9 @@ public record ReplicaState(
   public void fail(Throwable cause) {
     events.broken(cause);
   }
+
+  /** See {@link Timeline#wasSkipped}. */
+  public boolean wasSkipped(long ts) {
+    return events.timeline().wasSkipped(ts);
+  }
 }

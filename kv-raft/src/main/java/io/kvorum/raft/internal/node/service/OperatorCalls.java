@@ -10,7 +10,6 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.backup.BackupSource;
-import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.client.group.Relocation;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ArchiveProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto.KindCase;
@@ -119,13 +118,15 @@ public final class OperatorCalls implements AutoCloseable {
             copies.use(
                 caller,
                 step.getReached().getFirst(),
-                LogSource.Hold.class,
+                CheckpointExport.Hold.class,
                 hold -> {
                   hold.reached(step.getReached().getSecond());
                   return ResultProto.newBuilder();
                 });
         case COPY -> copy(caller, backups::newestCheckpoint);
-        case LOG_FROM -> log(step.getLogFrom());
+        case LOG_FROM ->
+            log(step.getLogFrom())
+                .setOldest(backups.wasSkipped(step.getSkipped()) ? step.getSkipped() : 0);
         case BLOB ->
             ResultProto.newBuilder()
                 .setContent(
@@ -140,7 +141,7 @@ public final class OperatorCalls implements AutoCloseable {
   }
 
   private ResultProto.Builder hold(Caller caller) {
-    LogSource.Hold hold = backups.hold();
+    CheckpointExport.Hold hold = backups.hold();
     if (hold == null) {
       return ResultProto.newBuilder();
     }

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.client.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.fsm.checkpoint.CheckpointExport;
-import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -43,13 +42,12 @@ final class RemoteLogTest {
   void aHoldThatRestsStaysWhereItIsUntilItIsClosed() {
     RemoteLog log =
         new RemoteLog(
-            "n1",
             () -> replica,
             (keys, options, deadline) -> new CompletableFuture<>(),
             () -> false,
             clock.scheduler());
 
-    try (LogSource.Hold hold = Objects.requireNonNull(log.hold())) {
+    try (CheckpointExport.Hold hold = Objects.requireNonNull(log.hold())) {
       hold.reached(42);
       calls.clear();
       clock.advance(MINUTE);

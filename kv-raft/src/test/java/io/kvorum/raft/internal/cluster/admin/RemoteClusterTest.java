@@ -90,7 +90,7 @@ class RemoteClusterTest {
       assertThat(found.get(0).key()).isEqualTo(LARGE);
       assertThat(remote.scan(KeyRange.prefix(key("k")), 1)).hasSize(1);
 
-      Backup backup = cluster.backup(folder.resolve("backups"));
+      Backup backup = cluster.backup(folder.resolve("backups"), true);
       assertThat(backup.last().timestamp()).isEqualTo(node.store().lastCommitTs());
       assertThat(BackupFolder.check(backup.path()).isSound()).isTrue();
       assertThat(replica.status()).containsEntry("leader", "n1").containsEntry("failure", "none");

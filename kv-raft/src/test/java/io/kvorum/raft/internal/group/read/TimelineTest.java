@@ -83,4 +83,16 @@ class TimelineTest {
         5);
     assertThat(LongStream.of(2, 10).filter(timeline::wasLeased)).containsExactly(10L);
   }
+
+  @Test
+  void aLeapOutlastsTheWatermarkAndTheLeases() throws IOException {
+    new Timeline(directory, 100).add(List.of(new Span(SKIPPED, 1, 9)), 0);
+    new Timeline(directory, 100)
+        .add(
+            LongStream.range(60, 60 + Timeline.MAX_SPANS)
+                .mapToObj(ts -> new Span(LEASED, ts, ts + 1))
+                .toList(),
+            50);
+    assertThat(new Timeline(directory, 100).wasSkipped(5)).isTrue();
+  }
 }
