@@ -21,7 +21,7 @@ public final class ClientLoad {
       ReplicatedKv kv = client.sharded();
       for (int number = 0; !Files.exists(folder.resolve("stop")); number++) {
         long begun = System.nanoTime();
-        GroupsCalls.write(kv, arguments[0], number);
+        long _ = GroupsCalls.write(kv, arguments[0], number);
         System.out.println("acknowledged " + number);
         // The pause grows on a busy machine, so that a starting JVM gets processor time.
         LockSupport.parkNanos(50_000_000 + Math.min(System.nanoTime() - begun, 500_000_000));

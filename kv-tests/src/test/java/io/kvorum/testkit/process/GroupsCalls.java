@@ -3,6 +3,7 @@ package io.kvorum.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
@@ -39,18 +40,16 @@ final class GroupsCalls {
               + groups.all().values().stream()
                   .map(group -> " " + group.featureLevel())
                   .collect(Collectors.joining());
-      case "write" -> {
-        write(groups.sharded().withTimeout(PATIENCE), "node", Integer.parseInt(words[1]));
-        yield "";
-      }
+      case "write" ->
+          "" + write(groups.sharded().withTimeout(PATIENCE), "node", Integer.parseInt(words[1]));
       default -> throw new InvalidArgumentException("unknown call " + call);
     };
   }
 
-  /** Writes a key in each group together, and counts that. */
-  static void write(ReplicatedKv kv, String writer, int number) {
+  /** Writes a key in each group together, and counts that. Returns the timestamp of the keys. */
+  static long write(ReplicatedKv kv, String writer, int number) {
     byte[] value = bytes("" + number);
-    var _ =
+    Commit keys =
         kv.write(
             List.of(
                 Mutation.put(bytes("a/" + writer + "/" + number), value),
@@ -59,6 +58,7 @@ final class GroupsCalls {
     if (count != number + 1) {
       throw new IllegalStateException(writer + " has counted " + count + " at write " + number);
     }
+    return keys.timestamp();
   }
 
   private static byte[] bytes(String text) {

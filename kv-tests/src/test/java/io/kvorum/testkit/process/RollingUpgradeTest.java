@@ -9,10 +9,18 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.internal.backup.format.RestorePoint;
+import io.kvorum.raft.internal.backup.format.RestorePoints;
+import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.tls.TestAuthority;
 import java.io.IOException;
@@ -22,9 +30,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
@@ -48,6 +60,7 @@ final class RollingUpgradeTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> IDS = List.of("n1", "n2", "n3");
+  private static final byte[] SMALL = {1};
   private static final byte[] LARGE = new byte[1 << 20];
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -58,6 +71,9 @@ final class RollingUpgradeTest {
   private String group = "";
   private final Map<String, ReplicaProcess> replicas = new ConcurrentSkipListMap<>();
   private final List<byte[]> written = new ArrayList<>();
+  private final NavigableSet<Long> commits = new ConcurrentSkipListSet<>(); // of the nodes' writes
+  private boolean keepsBackups;
+  private int restores;
 
   @BeforeEach
   void prepare() {
@@ -97,6 +113,9 @@ final class RollingUpgradeTest {
     begin(id, older);
     ReplicaProcess replica = replica(id);
     replica.awaitReady();
+    if (keepsBackups) {
+      var _ = replica.ask("KEEP", PATIENCE);
+    }
     return replica;
   }
 
@@ -106,7 +125,8 @@ final class RollingUpgradeTest {
 
   private void write(String at, byte[] value) {
     byte[] key = ("k" + written.size()).getBytes(UTF_8);
-    var _ = new ProcessKv(replica(at), PATIENCE).write(List.of(Mutation.put(key, value)));
+    ProcessKv kv = new ProcessKv(replica(at), PATIENCE);
+    commits.add(kv.write(List.of(Mutation.put(key, value))).timestamp());
     written.add(key);
   }
 
@@ -162,11 +182,15 @@ final class RollingUpgradeTest {
     heldLevel = isHeld ? Release.LEVEL : FeatureLevel.NEWEST;
     startAll();
     addGroups();
+    keepBackups();
+    List<Long> moments = new ArrayList<>();
     try (Load load = new Load()) {
       load.addClient("older");
+      moments.add(commits.last());
       load.replace("n1", false);
       load.addClient("newer");
       load.replace("n2", false);
+      moments.add(commits.last());
       IDS.forEach(id -> awaitLevels(id, Release.LEVEL));
       load.replace("n3", false);
       IDS.forEach(id -> awaitLevels(id, heldLevel));
@@ -177,6 +201,81 @@ final class RollingUpgradeTest {
       load.stopAndCheck();
     }
     checkAll();
+
+    moments.add(commits.last());
+    endBackups();
+    for (String name : List.of("a", "b")) {
+      assertThat(BackupFolder.verify(backups().resolve("groups/" + name)).spans()).hasSize(1);
+    }
+    NavigableSet<Long> points = new TreeSet<>();
+    new RestorePoints(backups()).all().forEach(point -> points.add(point.ts()));
+    for (long moment : moments) {
+      assertRestores(
+          Objects.requireNonNull(points.ceiling(moment)),
+          Map.of("groups/a", "a/node/", "groups/b", "z/node/"));
+    }
+  }
+
+  @Test
+  void aFolderOfOneGroupGoesOnThroughAnUpgradeWithoutAGap() {
+    startAll();
+    keepBackups();
+    write("n1", SMALL);
+    for (String id : IDS) {
+      replica(id).close();
+      write(id.equals("n3") ? "n1" : "n3", SMALL);
+      start(id, false);
+      write(id, SMALL);
+    }
+    await().atMost(PATIENCE).until(() -> RestorePoint.areIn(backups()));
+    write("n1", SMALL);
+
+    endBackups();
+    commits.forEach(ts -> assertRestores(ts, Map.of("", "k")));
+  }
+
+  private Path backups() {
+    return folder.resolve("backups");
+  }
+
+  /** The first keeper is the first node to be replaced. */
+  private void keepBackups() {
+    keepsBackups = true;
+    var _ = replica("n1").ask("KEEP", PATIENCE);
+    await().atMost(PATIENCE).until(() -> BackupFolder.holdsBackups(backups()));
+    List.of("n2", "n3").forEach(id -> replica(id).ask("KEEP", PATIENCE));
+  }
+
+  /** One span of the folder must hold all writes. */
+  private void endBackups() {
+    await().atMost(PATIENCE).until(() -> IDS.stream().anyMatch(this::isKeeping));
+    IDS.stream().filter(this::isKeeping).toList().forEach(id -> replica(id).close());
+    replicas.values().forEach(ReplicaProcess::kill);
+    BackupReport report = BackupFolder.verify(backups());
+    assertThat(report.problems()).isEmpty();
+    assertThat(report.spans())
+        .as("for the commits %d to %d", commits.first(), commits.last())
+        .singleElement()
+        .matches(span -> span.first() <= commits.first() && commits.last() <= span.last());
+  }
+
+  private boolean isKeeping(String id) {
+    return replica(id).ask("KEEPS", PATIENCE).equals("true");
+  }
+
+  /** Each group, by its directory, has a key with its prefix for each write up to that time. */
+  private void assertRestores(long ts, Map<String, String> prefixes) {
+    Path dir = folder.resolve("restored-" + ++restores);
+    assertThat(KvNode.builder().dataDir(dir).restore(backups(), ts).timestamp()).isEqualTo(ts);
+    prefixes.forEach((name, prefix) -> {
+      try (MvccStore store =
+          RocksMvccStore.open(dir.resolve(name).resolve("store"), StoreOptions.defaults())) {
+        KeyRange keys = KeyRange.prefix(prefix.getBytes(UTF_8));
+        assertThat(store.scanAt(keys, 100_000, store.lastCommitTs()))
+            .as("%s at %d", prefix, ts)
+            .hasSameSizeAs(commits.headSet(ts, true));
+      }
+    });
   }
 
   @Test
@@ -240,7 +339,7 @@ final class RollingUpgradeTest {
     private void write() {
       while (!isOver) {
         inTurn(() -> {
-          var _ = groups(at, "write " + ofNodes.get());
+          commits.add(Long.parseLong(groups(at, "write " + ofNodes.get())));
           ofNodes.incrementAndGet();
         });
         LockSupport.parkNanos(50_000_000);

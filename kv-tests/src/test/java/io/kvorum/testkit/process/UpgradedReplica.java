@@ -29,6 +29,14 @@ public final class UpgradedReplica {
         .allowJoin("127.0.0.1");
   }
 
+  /** Whether the node is the keeper, and has begun to archive. */
+  private static boolean isKeeping(KvNode node) {
+    return node.backupStatus()
+        .filter(status ->
+            status.isKeeper() && status.problem().isEmpty() && status.fullBackupAge().isPresent())
+        .isPresent();
+  }
+
   public static void main(String[] arguments) throws IOException {
     KvNode.Builder builder =
         KvNode.builder()
@@ -39,10 +47,15 @@ public final class UpgradedReplica {
             .holdFeatureLevel(Integer.parseInt(arguments[3]))
             .localReads(true)
             .checkpointBytes(1 << 20);
+    Path backups = Path.of(arguments[2], "backups");
     Map<String, ReplicaConversation.Question> more =
         Map.of(
             "CHECKPOINT", (node, nothing) -> "" + node.checkpoint(PATIENCE).index(),
             "FIRST-INDEX", (node, nothing) -> "" + node.logBacklog().firstIndex(),
+            "KEEP",
+                (node, nothing) ->
+                    "" + node.keepClusterBackups(backups, Duration.ofDays(1)).isKeeper(),
+            "KEEPS", (node, nothing) -> "" + isKeeping(node),
             "LOCK", (node, call) -> LockCalls.answer(node, call),
             "GROUPS", (node, call) -> GroupsCalls.answer(node, call),
             "RACE", (node, name) -> "" + HotCounter.race(node.kv().withTimeout(PATIENCE), name),
