@@ -40,6 +40,8 @@ public final class BackupFiles {
   }
 
   /**
+   * Where a folder of all groups has the backups of one.
+   *
    * @param group null: the first group
    */
   public static Path ofGroup(Path folder, @Nullable String group) {
