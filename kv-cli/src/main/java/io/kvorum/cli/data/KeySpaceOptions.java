@@ -86,14 +86,24 @@ public final class KeySpaceOptions {
    * does.
    */
   public List<PrefixSize> sizes(List<byte[]> prefixes) {
-    try (AdminClient cluster =
-        tls.connector().admin(addresses, SizesCommand.TIMEOUT, group.name())) {
+    try (AdminClient cluster = admin()) {
       return prefixes.stream()
           .map(prefix ->
               cluster.sizes(prefix, sharded).stream()
                   .reduce(new PrefixSize(prefix, false, 0, 0, false), PrefixSize::plus))
           .toList();
     }
+  }
+
+  /** The lines of {@code kv sizes} for one prefix. */
+  public List<PrefixSize> sizesBelow(byte[] prefix) {
+    try (AdminClient cluster = admin()) {
+      return cluster.sizes(prefix, sharded);
+    }
+  }
+
+  private AdminClient admin() {
+    return tls.connector().admin(addresses, SizesCommand.TIMEOUT, group.name());
   }
 
   private RunningMember running() {

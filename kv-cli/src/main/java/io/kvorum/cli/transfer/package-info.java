@@ -8,13 +8,13 @@
  * <pre>
  *   JSON lines   {"key":"user/1","value":"Ada"}          one entry a line
  *                {"key":"user/2","value_base64":"/w=="}   a value that is not text
- *   CSV          "key","value"                            the header, then one entry a row
+ *   CSV          "key",value                              the header, then one entry a row
  *                "user/1","Ada"
  * </pre>
  *
  * <p>The field or column {@code expire_at} is optional. It holds a time of ISO 8601 with a zone. An
  * export writes it in UTC, rounded down to milliseconds. No field, null or an empty cell mean
- * never. TSV is CSV with tabs for commas.
+ * never. TSV is CSV with tabs for commas. The quotes around the first name alone mark an export.
  *
  * <p>A spreadsheet takes a cell that begins with {@code = + - @}, a tab or a carriage return for a
  * formula. Cells like that get an apostrophe before them, and so do those that begin with an

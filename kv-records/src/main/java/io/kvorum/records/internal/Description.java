@@ -58,6 +58,7 @@ public record Description(
    * @param constants those of an enum, or the names of the cases
    * @param elementConstants those of the enum in a collection
    * @param defaultJson the value in rows that lack the field; null if there is no default
+   * @param isRemoved whether the application has given it up; rows may still hold its values
    */
   public record Field(
       String name,
@@ -66,7 +67,8 @@ public record Description(
       List<Field> fields,
       List<String> constants,
       List<String> elementConstants,
-      @Nullable String defaultJson) {}
+      @Nullable String defaultJson,
+      boolean isRemoved) {}
 
   /**
    * A secondary index.

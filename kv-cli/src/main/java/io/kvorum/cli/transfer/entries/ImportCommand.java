@@ -100,6 +100,8 @@ public final class ImportCommand implements Callable<Integer> {
             "--format",
             "--charset",
             "--from",
+            "--null",
+            "--sheet",
             "--keep-existing",
             RecordsCheck.REPAIR));
     return words;

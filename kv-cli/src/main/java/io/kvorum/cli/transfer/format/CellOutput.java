@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
+import java.util.regex.Pattern;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.Writer;
@@ -20,10 +21,10 @@ public interface CellOutput {
    */
   static CellOutput of(FileFormat format, OutputStream out, String name, List<String> header)
       throws IOException {
-    CellOutput cells =
-        format == FileFormat.XLSX
-            ? new SheetWriter(out, name, header)
-            : new Csv(Target.text(out), format == FileFormat.TSV ? '\t' : ',');
+    if (format != FileFormat.XLSX) {
+      return new Csv(Target.text(out), format == FileFormat.TSV ? '\t' : ',', header);
+    }
+    CellOutput cells = new SheetWriter(out, name, header);
     cells.row(header, () -> "the header");
     return cells;
   }
@@ -37,16 +38,30 @@ public interface CellOutput {
 
   void finish() throws IOException;
 
-  /** Quotes every cell, so that no spreadsheet trims or splits one. */
+  /**
+   * Quotes every cell below the header, so that no spreadsheet trims or splits one. The header has
+   * the mark of an export, see {@link CsvHeader.Line}.
+   */
   final class Csv implements CellOutput {
+    private static final Pattern PLAIN_NAME = Pattern.compile("[\\p{L}\\w$:]+");
+
     private final Writer out;
     private final StringBuilder line = new StringBuilder(); // collects many short writes
     private final CSVPrinter printer;
 
-    private Csv(Writer out, char separator) throws IOException {
+    private Csv(Writer out, char separator, List<String> header) throws IOException {
       this.out = out;
       CSVFormat.Builder format = CSVFormat.DEFAULT.builder().setQuoteMode(QuoteMode.ALL);
       printer = format.setDelimiter(separator).setRecordSeparator('\n').get().print(line);
+      printer.print(SpreadsheetCell.guarded(header.getFirst()));
+      for (String name : header.subList(1, header.size())) {
+        if (PLAIN_NAME.matcher(name).matches()) {
+          line.append(separator).append(name);
+        } else {
+          printer.print(SpreadsheetCell.guarded(name));
+        }
+      }
+      endLine();
     }
 
     @Override
@@ -54,6 +69,10 @@ public interface CellOutput {
       for (Object cell : cells) {
         printer.print(cell instanceof String text ? SpreadsheetCell.guarded(text) : cell);
       }
+      endLine();
+    }
+
+    private void endLine() throws IOException {
       printer.println();
       out.append(line);
       line.setLength(0);

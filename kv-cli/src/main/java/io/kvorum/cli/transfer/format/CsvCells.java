@@ -16,12 +16,12 @@ public interface CsvCells {
    * Chooses the rules for a file.
    *
    * @param text follows the header
-   * @param isExport whether the names of the columns show that an export has written the file
+   * @param hasBases whether a column shows that the file stems from an export
    */
   static CsvCells of(
       Source source,
       CsvHeader.Line header,
-      boolean isExport,
+      boolean hasBases,
       BufferedReader text,
       CsvRows.Limit limit,
       Notices notices)
@@ -30,11 +30,7 @@ public interface CsvCells {
     return database != null
         ? new DatabaseCells(database, source, header, text, limit, notices)
         : new TypedCells(
-            header,
-            isExport,
-            source.from() != null,
-            new CsvRows(text, header.separator(), header.below(), limit),
-            notices);
+            source, header, hasBases, new CsvRows(text, header.separator(), header.below(), limit));
   }
 
   /** The error for a cell that a database and a spreadsheet write with different meanings. */
@@ -42,14 +38,15 @@ public interface CsvCells {
     return new IllegalArgumentException(
         "can be "
             + readings
-            + "; add --from postgres, mysql or sqlite if that database wrote the file, and"
-            + " otherwise --from spreadsheet");
+            + "; add --from postgres, mysql or sqlite if that database wrote the file, --from"
+            + " kvorum for an export of an earlier release, --from spreadsheet for an export that a"
+            + " spreadsheet has saved, and otherwise --from other");
   }
 
   /** Null at the end. */
   CsvRows.@Nullable Row next() throws IOException;
 
-  /** The text, or null for a database's null. A column that takes any text has more readings. */
+  /** The text, or null for the file's null. A column that takes any text has more readings. */
   default @Nullable String text(Place place, boolean isText, CsvRows.Cell cell) throws IOException {
     return cell.text();
   }

@@ -133,17 +133,8 @@ public final class CsvFile {
 
   private void entry(CsvRows.Row row) throws IOException {
     for (int i = 0; i < row.cells().size(); i++) {
-      if (header.reads(i) || text(row, i).isEmpty()) {
-        continue;
-      }
-      boolean isBeyond = i >= header.names().size();
-      if (isBeyond && !header.isOfSheet()) {
-        throw row.place()
-            .refused(
-                "there are more cells than columns; put a cell with the separator '"
-                    + header.separator()
-                    + "' in it between double quotes");
-      } else if (isBeyond || header.names().get(i).isBlank()) {
+      boolean isUnnamed = i >= header.names().size() || header.names().get(i).isBlank();
+      if (isUnnamed && !text(row, i).isEmpty()) {
         reading.notices().drop("column " + (i + 1));
       }
     }

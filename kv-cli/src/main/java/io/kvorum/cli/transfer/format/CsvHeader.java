@@ -20,7 +20,7 @@ import org.apache.commons.io.IOUtils;
  *
  * @param separator {@link #NO_SEPARATOR} in a sheet of a workbook
  * @param names of all columns
- * @param isQuoted whether each name stands between quotes, as in an export
+ * @param isQuoted see {@link Line}
  * @param expiry the column of expiries; -1 if there is none
  */
 public record CsvHeader(
@@ -42,10 +42,14 @@ public record CsvHeader(
   /**
    * A line that names columns, whatever they mean.
    *
+   * @param isQuoted whether it shows that the file quotes all its texts
+   * @param isMarked whether it has the mark of an export: quotes around the first name alone, which
+   *     needs none. Other programs quote all names, or those that need it. A reader of CSV does not
+   *     see the mark, so the file has no column that its user has not asked for
    * @param isPadded whether each name after the first has spaces around it
    */
   public record Line(
-      Place place, char separator, List<String> names, boolean isQuoted, boolean isPadded) {
+      Place place, char separator, List<String> names, boolean isQuoted, boolean isMarked, boolean isPadded) {
     Place below() {
       return new Place(place.file(), place.line() + 1);
     }
@@ -128,13 +132,21 @@ public record CsvHeader(
       List<CsvRows.Cell> cells = cells(place, text, separator);
       List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
       if (isHeader.test(names)) {
-        boolean isQuoted = cells.stream().allMatch(CsvRows.Cell::isQuoted);
+        boolean isMarked = isMarked(cells);
+        boolean isQuoted = isMarked || cells.stream().allMatch(CsvRows.Cell::isQuoted);
         boolean isPadded =
             cells.size() > 1 && cells.stream().skip(1).allMatch(CsvRows.Cell::isTrimmed);
-        return Optional.of(new Line(place, separator, names, isQuoted, isPadded));
+        return Optional.of(new Line(place, separator, names, isQuoted, isMarked, isPadded));
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean isMarked(List<CsvRows.Cell> cells) {
+    return cells.size() > 1
+        && cells.getFirst().isQuoted()
+        && cells.getFirst().text().matches("\\w+") // sqlite3 quotes all letters beyond ASCII
+        && cells.stream().skip(1).noneMatch(cell -> cell.isQuoted() || cell.text().isEmpty());
   }
 
   /* None if the text is not one row. */

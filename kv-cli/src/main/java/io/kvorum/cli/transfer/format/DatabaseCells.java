@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  *                                           has them
  *   sqlite3 -csv                , or ;      yes      no            an empty cell without quotes
  *   sqlite3 -tabs or -list      tab or |    no       no            an empty cell
+ *   other programs              any         yes      no            an empty cell without quotes
  * </pre>
+ *
+ * <p>The word of {@code --null} takes the place of the last column.
  */
 final class DatabaseCells implements CsvCells {
 
@@ -34,7 +37,7 @@ final class DatabaseCells implements CsvCells {
   private final CsvRows.Limit limit;
   private final CsvRows.Syntax syntax;
   private final CsvRows rows;
-  private final int columns;
+  private final CsvHeader.Line header;
 
   // What the cells of the whole file show of its form; found out when it first matters.
   private boolean isSurveyed;
@@ -62,7 +65,7 @@ final class DatabaseCells implements CsvCells {
         new CsvRows.Syntax(
             separator, true, hasQuotes, hasEscapes, hasBareReturns && !endsLinesWithReturn());
     rows = new CsvRows(text, syntax, header.below(), limit);
-    columns = header.names().size();
+    this.header = header;
   }
 
   /* A header of one column shows no separator. */
@@ -83,7 +86,7 @@ final class DatabaseCells implements CsvCells {
     } else if (source.format() != null) {
       return source.format() == FileFormat.CSV;
     }
-    return separator != '\t' && (separator != '|' || from == Origin.POSTGRES);
+    return from == Origin.OTHER || (separator != '\t' && (separator != '|' || from == Origin.POSTGRES));
   }
 
   private boolean endsLinesWithReturn() throws IOException {
@@ -99,6 +102,7 @@ final class DatabaseCells implements CsvCells {
   /* A database writes nothing but rows, each with all its cells and a line end. */
   @Override
   public CsvRows.@Nullable Row next() throws IOException {
+    int columns = header.names().size();
     for (CsvRows.Row row = rows.next(); row != null; row = rows.next()) {
       int cells = row.cells().size();
       if (cells == columns && rows.hasLineEnd()) {
@@ -113,9 +117,8 @@ final class DatabaseCells implements CsvCells {
                     + Shown.count(cells, "cell")
                     + ", but the header has "
                     + columns
-                    + "; check that the file is complete, and that "
-                    + from
-                    + " wrote it in a form that keeps separators and line breaks within texts");
+                    + "; check that the file is complete, and that it has a"
+                    + " form that keeps separators and line breaks within texts");
       }
     }
     return null;
@@ -126,6 +129,8 @@ final class DatabaseCells implements CsvCells {
     String text = cell.text();
     if (!cell.isQuoted() && isNull(place, isText, text)) {
       return null;
+    } else if (from == Origin.OTHER && source.nullWord() == null && NullWords.isInDoubt(header, isText, cell)) {
+      throw new IllegalArgumentException("can be " + NullWords.readings(text));
     } else if (!syntax.hasQuotes() && isText && looksEnclosed(text)) {
       checkFormat("a text with or without the double quotes around it");
     }
@@ -151,10 +156,12 @@ final class DatabaseCells implements CsvCells {
   }
 
   private boolean isNull(Place place, boolean isText, String cell) throws IOException {
-    if (syntax.hasEscapes()) {
+    if (source.nullWord() != null) {
+      return cell.equals(source.nullWord()) || (cell.isEmpty() && !isText);
+    } else if (syntax.hasEscapes()) {
       return cell.equals(NULL)
           || (from == Origin.MYSQL && cell.equals(WORD_NULL) && isWordNull(place, isText));
-    } else if (cell.isEmpty() && !syntax.hasQuotes() && isText) {
+    } else if (cell.isEmpty() && !syntax.hasQuotes() && isText && from == Origin.SQLITE) {
       notices.add(
           place, "took an empty cell for null; sqlite3 -json tells null from the empty text");
     } else if (cell.equals(NULL) && from == Origin.POSTGRES) {

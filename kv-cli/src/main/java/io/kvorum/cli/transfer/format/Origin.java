@@ -8,8 +8,12 @@ public enum Origin {
   POSTGRES,
   MYSQL,
   SQLITE,
-  /** Or a person, or an export of ours. */
-  SPREADSHEET;
+  /** Any other program that writes each text as it is, such as H2, R or Python. */
+  OTHER,
+  /** Or a person. */
+  SPREADSHEET,
+  /** An export that lacks the mark in its header. */
+  KVORUM;
 
   @Override
   public String toString() {

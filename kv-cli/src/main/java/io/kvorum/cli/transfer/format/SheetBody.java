@@ -64,7 +64,7 @@ public final class SheetBody {
                   + Shown.text(sheet.name())
                   + " both have "
                   + columns
-                  + "; remove one of the sheets");
+                  + "; add --sheet with the name of one");
         } else {
           found = sheet.name();
           titles.forEach(title -> notices.add(title, CsvHeader.TITLE));

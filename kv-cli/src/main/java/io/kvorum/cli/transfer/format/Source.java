@@ -127,9 +127,14 @@ public final class Source implements AutoCloseable {
     return options.from;
   }
 
-  /** The origin, if it is a database. */
+  /** The origin, if it is a database or another program that writes each text as it is. */
   public @Nullable Origin database() {
-    return options.from == Origin.SPREADSHEET ? null : options.from;
+    return from() == Origin.SPREADSHEET || from() == Origin.KVORUM ? null : from();
+  }
+
+  /** The cell that the user has named as the spelling of null, if any. */
+  public @Nullable String nullWord() {
+    return options.nullWord;
   }
 
   /** The text from its start, beside any reading that is under way. */
@@ -168,23 +173,30 @@ public final class Source implements AutoCloseable {
 
   private void readWorkbook(String task, Content reading) throws IOException {
     if (database() != null) {
-      throw new InvalidInputException(
-          name + " is a workbook, which " + from() + " does not write; leave out --from");
+      throw new InvalidInputException(name + " is a workbook; leave out --from");
     }
     try (Progress progress = new Progress(task, "rows", -1);
         XlsxArchive archive = XlsxArchive.open(name, new FromStart(count -> {}))) {
+      if (options.sheet != null) {
+        archive.keepOnly(options.sheet);
+      }
       reading.readWorkbook(archive, progress);
     }
   }
 
   private void readText(String task, Content reading) throws IOException {
+    if (options.sheet != null) {
+      throw new InvalidInputException(name + " is no workbook; leave out --sheet");
+    }
     try (Progress progress = new Progress(task, "bytes", content.size())) {
       Text counted = () -> InputText.open(new FromStart(progress::reached), options.charset);
       BufferedReader text = counted.open();
-      if (isJson(text)) {
+      if (!isJson(text)) {
+        reading.readCsv(this, text);
+      } else if (nullWord() == null) {
         reading.readJson(counted);
       } else {
-        reading.readCsv(this, text);
+        throw new InvalidInputException(name + " is JSON, which has its own null; leave out --null");
       }
     }
   }

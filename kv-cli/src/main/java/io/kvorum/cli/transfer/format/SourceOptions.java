@@ -25,8 +25,18 @@ public final class SourceOptions {
       names = "--from",
       paramLabel = "PROGRAM",
       description =
-          "postgres, mysql, sqlite or spreadsheet: read nulls, quotes and escapes as it writes them")
+          "postgres, mysql, sqlite, spreadsheet, kvorum or other (such as H2, R or Python): read"
+              + " nulls, quotes and escapes as it writes them")
   @Nullable Origin from;
+
+  @Option(
+      names = "--null",
+      paramLabel = "WORD",
+      description = "the cell without quotes that means null, such as NULL or NA; '' if no word does")
+  @Nullable String nullWord;
+
+  @Option(names = "--sheet", paramLabel = "NAME", description = "the sheet of a workbook to read")
+  @Nullable String sheet;
 
   /** Opens a file, or standard input for {@code -}. */
   public Source open(String file) {

@@ -230,6 +230,16 @@ public final class XlsxArchive implements Closeable {
     return sheets;
   }
 
+  /** Forgets all other sheets. Spreadsheets ignore the letter case of these names. */
+  void keepOnly(String name) {
+    List<String> names = sheets.stream().map(Sheet::name).toList();
+    sheets.removeIf(sheet -> !sheet.name().equalsIgnoreCase(name));
+    if (sheets.isEmpty()) {
+      throw new InvalidInputException(
+          Shown.sentence(file + " has no sheet " + name + ", only " + String.join(", ", names)));
+    }
+  }
+
   public SheetRows rows(Sheet sheet) throws IOException {
     return new SheetRows(part(sheet.part(), roomBytes), strings, styles, isCalculated);
   }

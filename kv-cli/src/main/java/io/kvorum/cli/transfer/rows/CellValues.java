@@ -98,7 +98,7 @@ record CellValues(String key, NumberText numbers, TimeText times) {
 
   @Nullable Object ofJson(Column column, @Nullable Object value) {
     if (value instanceof Json.Numeral number && column.isWhole()) {
-      return NumberText.withoutZeroFraction(number.text());
+      return NumberText.whole(number.text());
     } else if (value instanceof Json.Numeral number
         && (column.field().type().equalsIgnoreCase("boolean")
             || TimeText.TYPES.contains(column.field().type()))) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * the file marks as text, by quotes or by its format, is always taken as it is. For other cells:
  *
  * <ol>
- *   <li>A stored text must not change from one number, date or truth value into another.
+ *   <li>A stored text must not be respelled as a number, date or truth value: {@link RetypedText}.
  *   <li>No value may lose its digits, its decimal point, its seconds or its letters beyond ASCII.
  *   <li>The same holds for new keys, see {@link ConvertedKeys}.
  * </ol>
@@ -38,18 +38,6 @@ final class ConvertedCells {
 
   static final Pattern TRUTH =
       Pattern.compile("(?i)" + CellValues.TRUE_WORDS + "|" + CellValues.FALSE_WORDS);
-
-  /** The letters that a number or a date may have. */
-  private static final Pattern LETTERS =
-      Pattern.compile(
-          "(?i)(?<=\\d)[ET](?=[-+]?\\d)|[AP]M$|(?<!\\p{L})(jan|feb|mar|apr|may|jun|jul|aug|sep|oct"
-              + "|nov|dec)(uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?(?!\\p{L})");
-
-  private static final Pattern NUMERIC = Pattern.compile("(?=.*\\d)[-+\\d.,:/()%'\\h\\p{Sc}]+");
-
-  /** How a spreadsheet saves a date without a year or a day, in any language. */
-  private static final Pattern NAMED_MONTH =
-      Pattern.compile("\\d\\d?(-|\\. )\\p{L}{3,4}\\.?|\\p{L}{3,4}[- ]\\d\\d");
 
   private static final Pattern ERROR =
       Pattern.compile(
@@ -110,7 +98,7 @@ final class ConvertedCells {
       boolean isSuspect =
           column.isWhole()
               ? ROUNDED.matcher(text).matches()
-              : column.isRetypable() && (isValue(text) || !ungarbled(text).equals(text));
+              : column.isRetypable() && (RetypedText.isValue(text) || !ungarbled(text).equals(text));
       if (isSuspect && cell.confirmation() != null && mayDiffer.test(column)) {
         row.refuse(
             column,
@@ -135,19 +123,10 @@ final class ConvertedCells {
       return judgeTime(before, value, TimeText.decimals(cell.text()));
     }
     boolean isConverted =
-        (column.isVerbatim()
-                && isValue(before)
-                && (isValue(value) || NAMED_MONTH.matcher(value).matches()))
+        (column.isVerbatim() && RetypedText.isMadeOf(before, value))
             || ungarbled(value).equals(before)
             || (value.indexOf('?') >= 0 && narrowed(before).equals(value));
     return isConverted ? Verdict.CONVERTED : Verdict.EDITED;
-  }
-
-  /** Whether a text looks like a number, a date, a time or a truth value. */
-  private static boolean isValue(String text) {
-    return text.length() <= MAX_CHARS
-        && (TRUTH.matcher(text).matches()
-            || NUMERIC.matcher(LETTERS.matcher(text).replaceAll("")).matches());
   }
 
   private static Verdict judgeNumber(Column column, String before, String value) {
@@ -164,16 +143,19 @@ final class ConvertedCells {
     }
     // With a decimal comma, a spreadsheet reads 1.085 as 1085.
     BigDecimal grouped = before.matches(".*\\.\\d{3}(E.*)?") ? old.movePointRight(3) : old;
-    int decimals = Math.max(0, SHOWN_DIGITS - Math.max(1, old.precision() - old.scale()));
-    MathContext shown = new MathContext(NumberText.isScientific(value) ? saved.precision() : 0);
-    return saved.signum() != 0
-            && Stream.of(
-                    old.setScale(decimals, RoundingMode.HALF_UP),
-                    old.round(shown),
-                    grouped.round(shown))
-                .anyMatch(each -> each.compareTo(saved) == 0)
+    boolean isScientific = NumberText.isScientific(value);
+    return isShownAs(old, saved, isScientific) || isShownAs(grouped, saved, isScientific)
         ? Verdict.CONVERTED
         : Verdict.EDITED;
+  }
+
+  /** Whether a spreadsheet may save so few digits of a number. */
+  static boolean isShownAs(BigDecimal old, BigDecimal saved, boolean isScientific) {
+    int decimals = Math.max(0, SHOWN_DIGITS - Math.max(1, old.precision() - old.scale()));
+    MathContext shown = new MathContext(isScientific ? saved.precision() : 0);
+    return saved.signum() != 0
+        && Stream.of(old.setScale(decimals, RoundingMode.HALF_UP), old.round(shown))
+            .anyMatch(each -> each.compareTo(saved) == 0);
   }
 
   static @Nullable BigDecimal number(String text) {

@@ -109,7 +109,7 @@ record DatabaseValues(Origin from, TimeText times, Notices notices) {
   private @Nullable String scalar(String type, String text) {
     return switch (type) {
       case "byte", "Byte", "short", "Short", "int", "Integer", "long", "Long", "BigInteger" ->
-          NumberText.withoutZeroFraction(text);
+          NumberText.whole(text);
       case "float", "Float", "double", "Double" -> text.endsWith("Inf") ? text + "inity" : text;
       case "boolean", "Boolean" ->
           switch (text) {
@@ -163,7 +163,8 @@ record DatabaseValues(Origin from, TimeText times, Notices notices) {
             + switch (from) {
               case POSTGRES -> "as bytea, with bytea_output = hex";
               case MYSQL -> "with hex()";
-              default -> "with quote()";
+              case SQLITE -> "with quote()";
+              default -> "in hex";
             });
   }
 }

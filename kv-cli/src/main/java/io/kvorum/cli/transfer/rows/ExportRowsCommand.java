@@ -79,6 +79,11 @@ public final class ExportRowsCommand implements Callable<Integer> {
           "with --to postgres: write all tables to a new folder, for psql -f FOLDER/load.sql")
   private @Nullable String folder;
 
+  @Option(
+      names = "--refresh",
+      description = "with --all: the load replaces the rows of tables that an earlier load has created")
+  private boolean refreshes;
+
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
 
@@ -106,6 +111,8 @@ public final class ExportRowsCommand implements Callable<Integer> {
   public Integer call() {
     if (to != null && format != null && format != FileFormat.CSV) {
       throw new InvalidInputException("--to postgres writes only CSV; leave out --format");
+    } else if (refreshes && folder == null) {
+      throw new InvalidInputException("--refresh needs --to postgres --all FOLDER");
     } else if (folder == null && name != null && file != null) {
       exportOne(name, file);
     } else if (folder != null && name == null && to != null) {
@@ -140,7 +147,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
                       export,
                       to == null
                           ? RowOutput.of(layout, table.description(), export.extraColumns(), out)
-                          : PostgresOutput.of(table.description(), export.extraColumns(), out)));
+                          : new PostgresOutput(table.description(), export.extraColumns(), Target.text(out))));
       summarize(new JsonObject().with("rows", rows), Shown.count(rows, "row"));
     }
   }
@@ -157,8 +164,11 @@ public final class ExportRowsCommand implements Callable<Integer> {
                 .map(from.kv()::snapshot)
                 .orElseGet(() -> snapshot(from, KeyRange.all(), past))) {
       from.omissions(KeyRange.all()).forEach(Terminal.of(spec)::say);
+      Schemas schemas = Schemas.of(from.kv()).with(snapshot.options());
+      List<Description> owners = schemas.list();
       PostgresFolder scripts =
-          new PostgresFolder(tables(Schemas.of(from.kv()).with(snapshot.options())));
+          new PostgresFolder(tables(schemas, owners), times == Expiries.WRITTEN, refreshes);
+      LeftOut.sentences(schemas, owners, keySpace).forEach(Terminal.of(spec)::say);
       long rows =
           target.writeFolder(files -> {
             long sum = 0;
@@ -197,9 +207,9 @@ public final class ExportRowsCommand implements Callable<Integer> {
   }
 
   /** All tables, except those whose rows a migration has yet to bring, or has taken away. */
-  private List<Rows> tables(Schemas schemas) {
+  private List<Rows> tables(Schemas schemas, List<Description> owners) {
     List<Rows> tables = new ArrayList<>();
-    for (Description found : schemas.list()) {
+    for (Description found : owners) {
       MigrationState migration = found.migration();
       if (migration != null && !migration.allowsUseOf(found.name())) {
         Terminal.of(spec).say(Shown.sentence(found + " is left out, because " + migration));

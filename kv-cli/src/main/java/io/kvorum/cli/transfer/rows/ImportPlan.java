@@ -88,7 +88,8 @@ final class ImportPlan implements Closeable {
     }
   }
 
-  private void check() {
+  /** Checks the rows that were added since the last call, and reports their errors. */
+  void check() {
     drafts.check(unchecked, this::planAll);
     unchecked.forEach(row -> row.errors().forEach(errors));
     unchecked.clear();

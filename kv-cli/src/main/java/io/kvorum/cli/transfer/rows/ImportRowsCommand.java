@@ -3,6 +3,11 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.cli.transfer.format.Origin;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.HashSet;
+import java.util.Set;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AuditedRun;
@@ -38,7 +43,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Each column is a field. An empty cell is null, and a field without a column keeps its"
-          + " value. No row is deleted. For the export of a database, add --from.",
+          + " value. No row is deleted. For the file of a database or a program, add --from.",
       "Of an export of this table, only the edited rows are written.",
       "All types and unique values are checked before the first write. After an interruption,"
           + " run the command again.",
@@ -48,6 +53,10 @@ public final class ImportRowsCommand implements Callable<Integer> {
 
   private static final int MAX_ERRORS_SHOWN = 100;
   private static final int MAX_NEW_ROWS_SHOWN = 10;
+
+  /** The options that the error of a row may ask for. */
+  private static final Pattern OPTION =
+      Pattern.compile("--(from|null|format|charset|decimal|date-order|zone|overwrite)\\b");
 
   @Mixin private TableOptions common = new TableOptions();
   @Mixin private SourceOptions input = new SourceOptions();
@@ -61,11 +70,13 @@ public final class ImportRowsCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "FILE", description = "the file; - for standard input")
   private String file = "";
 
+  private final Set<String> namedOptions = new HashSet<>();
   private long errors;
   private long newRows;
 
   @Override
   public Integer call() {
+    namedOptions.clear();
     errors = 0;
     newRows = 0;
     return common.run(this::load);
@@ -74,9 +85,9 @@ public final class ImportRowsCommand implements Callable<Integer> {
   private int load(RunningMember to, Rows table) {
     TableOptions.checkOpen(table);
     try (Source source = input.open(file)) {
-      if (source.database() != null && options.decimal != null) {
+      if (source.database() != null && source.from() != Origin.OTHER && options.decimal == NumberText.Mark.COMMA) {
         throw new InvalidInputException(
-            "--decimal cannot be used with --from "
+            "--decimal comma cannot be used with --from "
                 + source.from()
                 + ", which writes a decimal point");
       }
@@ -84,10 +95,16 @@ public final class ImportRowsCommand implements Callable<Integer> {
       try (RowDrafts drafts = new RowDrafts(to, table, source, options, notices);
           ImportPlan plan =
               new ImportPlan(table, source.name(), drafts, this::report, this::preview)) {
-        source.read(
-            "checking",
+        RowReader reader =
             new RowReader(
-                table.description(), source, options, to.maxValueBytes(), notices, plan::add));
+                table.description(), source, options, to.maxValueBytes(), notices, plan::add);
+        try {
+          source.read("checking", reader);
+          reader.finish();
+        } catch (InvalidInputException e) {
+          plan.check(); // the rows above the error may need options too
+          throw e;
+        }
         plan.finish();
         notices.sentences(source.name(), "the table's fields").forEach(this::say);
         if (drafts.newWithoutExpiry() > 0 && TableOptions.hasExpiringRows(to, table)) {
@@ -109,8 +126,11 @@ public final class ImportRowsCommand implements Callable<Integer> {
     return 0;
   }
 
+  /* One run names all options that the file needs, however many errors come before. */
   private void report(String error) {
-    if (++errors <= MAX_ERRORS_SHOWN || isDryRun) {
+    boolean namesNewOption =
+        namedOptions.addAll(OPTION.matcher(error).results().map(MatchResult::group).toList());
+    if (++errors <= MAX_ERRORS_SHOWN || isDryRun || namesNewOption) {
       say(error);
     }
   }

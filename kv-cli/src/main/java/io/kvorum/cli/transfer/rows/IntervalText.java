@@ -15,7 +15,7 @@ final class IntervalText {
   private static final Pattern PARTS =
       Pattern.compile(
           "(?=.)(?:([-+]?\\d{1,9}) years? ?)?(?:([-+]?\\d{1,2}) mons? ?)?(?:([-+]?\\d{1,10}) days? ?)?"
-              + "(?:([-+]?)(\\d{2,10}):([0-5]\\d):([0-5]\\d(?:\\.\\d{1,9})?))?");
+              + "(?:([-+]?)(\\d{1,10}):([0-5]\\d):([0-5]\\d(?:\\.\\d{1,9})?))?");
 
   private IntervalText() {}
 

@@ -3,6 +3,8 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.records.internal.Description;
 import java.util.HashMap;
@@ -27,11 +29,19 @@ final class KeyColumns {
   /** Empty for a simple key. */
   private final List<Column> parts;
 
+  /** The names of the columns that are too long for PostgreSQL. */
+  private final List<String> longNames;
+
   KeyColumns(Description table) {
     this.table = table;
     key = requireNonNull(Column.named(requireNonNull(table.keyField()), table));
     parts =
         key.field().fields().stream().map(part -> new Column(List.of(key.field(), part))).toList();
+    longNames =
+        flatRow().stream()
+            .map(this::nameOf)
+            .filter(name -> !PostgresNames.cut(PostgresNames.of(name)).equals(PostgresNames.of(name)))
+            .toList();
   }
 
   boolean isComposite() {
@@ -44,16 +54,41 @@ final class KeyColumns {
   }
 
   /** The fields of a row, with the parts of a composite key in its place. */
-  List<Column> flatRow() {
+  private List<Column> flatRow() {
     return table.fields().stream()
         .map(field -> new Column(List.of(field)))
         .flatMap(column -> (isComposite() && column.equals(key) ? parts : List.of(column)).stream())
         .toList();
   }
 
-  /** The names of the columns of {@link #flatRow} in PostgreSQL. An import knows them. */
-  List<String> postgresNames() {
-    return PostgresNames.of(flatRow().stream().map(this::nameOf).toList());
+  /** The columns of a copy in PostgreSQL, with their names there. It has no removed field. */
+  SequencedMap<Column, String> inPostgres() {
+    List<Column> all = flatRow();
+    List<String> spelled = PostgresNames.of(all.stream().map(this::nameOf).toList());
+    List<Column> kept = all.stream().filter(column -> !column.field().isRemoved()).toList();
+    List<String> names =
+        PostgresNames.cut(
+            "fields of " + table,
+            kept,
+            kept.stream().map(column -> spelled.get(all.indexOf(column))).toList());
+    SequencedMap<Column, String> columns = new LinkedHashMap<>();
+    kept.forEach(column -> columns.put(column, names.get(columns.size())));
+    return columns;
+  }
+
+  /** A header with the whole name in place of each that PostgreSQL has cut. */
+  List<String> uncut(List<String> header) {
+    return header.stream().map(this::uncut).toList();
+  }
+
+  private String uncut(String name) {
+    List<String> whole =
+        longNames.stream()
+            .filter(own ->
+                PostgresNames.cut(own).equalsIgnoreCase(name)
+                    || PostgresNames.cut(PostgresNames.of(own)).equals(name))
+            .toList();
+    return whole.size() == 1 && Column.named(name, table) == null ? whole.getFirst() : name;
   }
 
   private String nameOf(Column column) {

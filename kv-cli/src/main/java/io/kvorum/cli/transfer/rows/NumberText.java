@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Locale;
 import java.util.Objects;
@@ -20,6 +21,7 @@ final class NumberText {
   private static final Pattern ZERO_FRACTION = Pattern.compile("\\.0+$");
   private static final Pattern GROUPING = Pattern.compile("[^-\\d]");
   private static final Pattern DIGITS = Pattern.compile("[-+]?\\d+");
+  private static final Pattern POWER = Pattern.compile("-?\\d(\\.\\d{1,14})?[eE]\\+?\\d\\d?");
   private static final Pattern SCIENTIFIC = Pattern.compile("-?\\d([.,]\\d{1,14})?E[-+]\\d{2,3}");
 
   enum Mark {
@@ -84,7 +86,7 @@ final class NumberText {
 
   /** As {@link #read}, for a field without a fraction: 5.0 is 5, and 1.000 is in doubt. */
   String readWhole(String text) {
-    return withoutZeroFraction(read(text, false));
+    return whole(read(text, false));
   }
 
   private String read(String text, boolean expectsPoint) {
@@ -124,7 +126,20 @@ final class NumberText {
     }
   }
 
-  static String withoutZeroFraction(String number) {
+  /**
+   * The digits of 5.0 or 1e+05; other text is returned unchanged. R writes an exponent where that
+   * is shorter. With more characters than digits, or beyond 15 digits, a program may have rounded.
+   */
+  static String whole(String number) {
+    if (POWER.matcher(number).matches()) {
+      BigDecimal value = new BigDecimal(number).stripTrailingZeros();
+      String digits = value.toPlainString();
+      boolean isExact =
+          value.scale() <= 0
+              && value.precision() - value.scale() <= SPREADSHEET.getPrecision()
+              && number.length() <= digits.length();
+      return isExact ? digits : number;
+    }
     return number.indexOf('.') < 0 ? number : ZERO_FRACTION.matcher(number).replaceFirst("");
   }
 

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.cli.text.Shown;
+import io.kvorum.api.KvException;
+import java.nio.CharBuffer;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +24,8 @@ final class PostgresNames {
   private static final Set<String> SYSTEM_COLUMNS =
       Set.of("tableoid", "xmin", "cmin", "xmax", "cmax", "ctid");
 
+  private static final int MAX_BYTES = 63;
+
   private PostgresNames() {}
 
   static String of(String name) {
@@ -31,6 +39,42 @@ final class PostgresNames {
     return names.stream()
         .map(name -> Collections.frequency(all, letters(name)) == 1 ? of(name) : name)
         .toList();
+  }
+
+  /** The part of a name that PostgreSQL keeps. */
+  static String cut(String name) {
+    CharBuffer chars = CharBuffer.wrap(name);
+    var _ = UTF_8.newEncoder().encode(chars, ByteBuffer.allocate(MAX_BYTES), true);
+    return chars.flip().toString();
+  }
+
+  /**
+   * Cuts names, and refuses two that are then the same.
+   *
+   * @param owners what each name stands for, for a message
+   */
+  static List<String> cut(String kind, List<?> owners, List<String> names) {
+    List<String> all = names.stream().map(PostgresNames::cut).toList();
+    for (int i = 0; i < all.size(); i++) {
+      String name = all.get(i);
+      int first = all.indexOf(name);
+      if (name.indexOf('\0') >= 0) { // psql would end the line there, and miss the closing quote
+        throw new KvException(
+            Shown.sentence("the " + kind + " have the invalid name " + name), null);
+      } else if (first < i) {
+        throw new KvException(
+            Shown.sentence(
+                ("two " + kind + ", " + owners.get(first) + " and " + owners.get(i) + ", would be ")
+                    + (name + " in PostgreSQL, whose names end after " + MAX_BYTES + " bytes;")
+                    + " rename one"),
+            null);
+      }
+    }
+    return all;
+  }
+
+  static String quoted(String name) {
+    return '"' + name.replace("\"", "\"\"") + '"';
   }
 
   private static String letters(String name) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import java.util.SequencedMap;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Column;
@@ -32,25 +33,19 @@ final class PostgresOutput implements RowOutput {
   private final List<PostgresValues> values;
   private final Writer out;
 
-  /** The caller writes the {@link #header}. */
-  PostgresOutput(Description table, Writer out) {
+  /**
+   * Writes the header.
+   *
+   * @param extra the names of the columns that follow the fields
+   */
+  PostgresOutput(Description table, List<String> extra, Writer out) throws IOException {
+    SequencedMap<Column, String> names = new KeyColumns(table).inPostgres();
     this.table = table;
-    this.columns = new KeyColumns(table).flatRow();
+    this.columns = List.copyOf(names.keySet());
     this.values = columns.stream().map(PostgresValues::new).toList();
     this.out = out;
-  }
-
-  /** Begins a file of one table. */
-  static RowOutput of(Description table, List<String> extra, OutputStream out) throws IOException {
-    KeyColumns key = new KeyColumns(table);
-    PostgresOutput output = new PostgresOutput(table, Target.text(out));
-    output.header(Stream.concat(key.postgresNames().stream(), extra.stream()).toList());
-    return output;
-  }
-
-  void header(List<String> names) throws IOException {
     out.write(
-        names.stream()
+        Stream.concat(names.values().stream(), extra.stream())
             .map(name -> name.matches("[\\w:]+") ? name : quoted(name))
             .collect(Collectors.joining(",", "", "\n")));
   }

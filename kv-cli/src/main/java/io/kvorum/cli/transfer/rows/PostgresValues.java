@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import io.kvorum.records.internal.Description;
+import java.util.LinkedHashMap;
+import java.util.regex.Pattern;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
@@ -46,6 +49,12 @@ final class PostgresValues {
   private static final Duration MAX_INTERVAL_TIME =
       Duration.ofNanos(1000).multipliedBy(Long.MAX_VALUE);
 
+  /** The MAX and MIN of Java's dates and times, in any zone. They mean "never" and "always". */
+  private static final Pattern END_OF_TIME =
+      Pattern.compile(
+          "\\+(999999999|1000000000)-12-31($|T23:59:59\\.9{9})"
+              + "|-(999999999|1000000000)-01-01($|T00:00(:00)?(?![:.]))");
+
   private static final DateTimeFormatter DATE =
       new DateTimeFormatterBuilder()
           .appendValue(ChronoField.YEAR_OF_ERA, 4, 10, SignStyle.NOT_NEGATIVE)
@@ -72,12 +81,41 @@ final class PostgresValues {
    */
   String write(Object value) {
     if (isJson()) {
-      checkJson(value);
-      return Json.text(value);
+      Object kept = withoutRemoved(column.field().type(), column.field().fields(), value);
+      checkJson(kept);
+      return Json.text(kept);
     }
     return value instanceof List<?> list
         ? PostgresArray.print(list, dimensions, this::scalar)
         : scalar(value);
+  }
+
+  /**
+   * @param fields those of the records within the type, or the cases of a sealed one
+   */
+  private static @Nullable Object withoutRemoved(
+      String type, List<Description.Field> fields, @Nullable Object value) {
+    if (value == null || fields.isEmpty()) {
+      return value;
+    }
+    String inner = type.replaceFirst("^(List<|Set<|Map<[^,]*, )(.*)>$", "$2");
+    if (value instanceof List<?> list) {
+      return list.stream().map(each -> withoutRemoved(inner, fields, each)).toList();
+    }
+    Map<String, @Nullable Object> kept = new LinkedHashMap<>(Json.object(value));
+    if (type.startsWith("Map<")) {
+      kept.replaceAll((_, each) -> withoutRemoved(inner, fields, each));
+      return kept;
+    }
+    for (Description.Field field : fields) {
+      if (field.isRemoved()) {
+        kept.remove(field.name());
+      } else {
+        kept.computeIfPresent(
+            field.name(), (_, each) -> withoutRemoved(field.type(), field.fields(), each));
+      }
+    }
+    return kept;
   }
 
   private boolean isJson() {
@@ -118,6 +156,9 @@ final class PostgresValues {
 
   private String scalar(Object value) {
     String text = value.toString();
+    if (TimeText.TYPES.contains(type) && END_OF_TIME.matcher(text).lookingAt()) {
+      return text.startsWith("+") ? "infinity" : "-infinity";
+    }
     return switch (type) {
       case "String" -> {
         checkJson(text);

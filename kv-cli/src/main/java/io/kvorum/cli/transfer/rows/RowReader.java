@@ -2,7 +2,10 @@
 package io.kvorum.cli.transfer.rows;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
+import io.kvorum.cli.transfer.format.NullWords;
+import java.util.Optional;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -72,6 +75,7 @@ final class RowReader implements Source.Content {
   private Convention<NumberText.Mark> marks;
   private Convention<TimeText.Order> orders;
   private boolean isSurveyed;
+  private @Nullable InvalidInputException unknownColumn;
 
   // Of the header, or of the last JSON object.
   private List<String> names = List.of();
@@ -103,6 +107,13 @@ final class RowReader implements Source.Content {
     orders = new Convention<>(options.dateOrder, this::survey);
   }
 
+  /** Follows the last row. An unknown column waits until then, so that one run shows all errors. */
+  void finish() {
+    if (unknownColumn != null) {
+      throw unknownColumn;
+    }
+  }
+
   /* A later row may settle a number or a date, so the file is read ahead once. */
   private void survey() {
     if (!isSurveyed) {
@@ -117,8 +128,12 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readCsv(Source source, BufferedReader text) throws IOException {
+    Optional<CsvHeader.Line> found = CsvHeader.locate(text, file, notices, this::isHeader);
+    if (found.isEmpty() && source.from() != null) {
+      found = CsvHeader.locate(text, file, notices, this::namesKey);
+    }
     CsvHeader.Line header =
-        CsvHeader.locate(text, file, notices, this::isHeader).orElseThrow(this::noHeader);
+        found.orElseThrow(() -> noHeader(". For a file with no other column, add --from"));
     useHeader(header.place(), header.names());
     CsvRows.Limit limit = new CsvRows.Limit(maxRowChars, Reading.limit(maxValueBytes));
     CsvCells cells = CsvCells.of(source, header, baseAt >= 0, text, limit, notices);
@@ -130,6 +145,7 @@ final class RowReader implements Source.Content {
   }
 
   private void readExported(CsvCells cells, DatabaseValues values) throws IOException {
+    CellValues spelled = values(false);
     IntStream.range(0, names.size())
         .filter(i -> names.get(i).isBlank())
         .forEach(i -> notices.drop("column " + (i + 1)));
@@ -147,14 +163,18 @@ final class RowReader implements Source.Content {
             if (text != null && !column.isVerbatim() && !column.elementType().equals("byte[]")) {
               checkLength(place, 2L * text.length() - SPELLING_CHARS); // before it becomes a tree
             }
-            return values.read(place, column, text);
+            // Other programs spell numbers, times and truth values in as many ways as people.
+            return database == Origin.OTHER && text != null && !column.isVerbatim()
+                ? spelled.ofText(column, text)
+                : values.read(place, column, text);
           });
     }
   }
 
   private void readTyped(CsvHeader.Line header, CsvCells cells) throws IOException {
     char separator = header.separator();
-    CellValues values = values(header.isQuoted() || (baseAt >= 0 && separator != ';'));
+    CellValues values = values(header.isMarked() || source.from() == Origin.KVORUM || (baseAt >= 0 && separator != ';'));
+    boolean mayBeEmptyText = separator == '\t' || !requireNonNullElse(source.nullWord(), "").isEmpty();
     int needed = Collections.max(columns.keySet()) + 1;
     for (CsvRows.Row line = cells.next(); line != null; line = cells.next()) {
       int count = line.cells().size();
@@ -162,28 +182,24 @@ final class RowReader implements Source.Content {
       if (row == null) {
         continue;
       }
-      if (count < needed
-          || line.cells().stream().skip(names.size()).anyMatch(cell -> !cell.text().isEmpty())) {
+      if (count < needed) {
         throw row.place.refused(
-            "the line has "
-                + count
-                + " cells, but the header has "
-                + names.size()
-                + (count < needed
-                    ? "; complete or delete the line"
-                    : "; put a cell that contains the separator in double quotes"));
+            ("the line has " + count + " cells, but the header has " + names.size())
+                + "; complete or delete the line");
       }
       readCells(
           row,
           line,
           cells,
-          (column, cell, meant) -> {
-            String text = requireNonNull(meant);
+          (column, cell, text) -> {
+            if (text == null) {
+              return null;
+            }
             boolean isGuarded = text.length() < cell.text().length();
             String confirmation = isGuarded ? null : confirmation(cell, separator);
             row.cells.put(column, new InputRow.Cell(text, cell.isQuoted(), confirmation));
             String value = values.ofText(column, text);
-            if (column.isText() && text.isEmpty() && (cell.isQuoted() || separator == '\t')) {
+            if (text.isEmpty() && (cell.isQuoted() ? column.isVerbatim() : column.isText() && mayBeEmptyText)) {
               cells.checkOrigin("null or the empty text");
             } else if (column.isText() && value != null && !value.equals(text)) {
               cells.checkOrigin("a text with quotes, or a string of JSON");
@@ -212,7 +228,8 @@ final class RowReader implements Source.Content {
         if (column != null) {
           boolean isText =
               column.isText()
-                  || (cell.text().equals("NULL") && column.field().constants().contains("NULL"));
+                  || (NullWords.isUsual(cell.text())
+                      && column.field().constants().stream().anyMatch(cell.text()::equalsIgnoreCase));
           String text = cells.text(row.place, isText, cell);
           set(row, column, text, () -> values.read(column, cell, text));
         } else if (i == baseAt || i == expiryAt) {
@@ -271,7 +288,7 @@ final class RowReader implements Source.Content {
         this::isHeader,
         wanted,
         body -> readSheet(body, archive.epoch(), progress))) {
-      throw noHeader();
+      throw noHeader("");
     }
   }
 
@@ -289,10 +306,10 @@ final class RowReader implements Source.Content {
       }
       body.noteIfHidden(line);
       columns.values().forEach(column -> column.set(row.fields, null));
-      setExtras(row, texts::get);
+      setExtras(row, i -> texts.get(i).equals(source.nullWord()) ? null : texts.get(i));
       for (SheetRows.Cell cell : line.cells()) {
         Column column = columns.get(cell.column());
-        if (column != null) {
+        if (column != null && !cell.text().equals(source.nullWord())) {
           String confirmation =
               cell.kind() == SheetRows.Kind.TEXT ? null : "type it into a cell formatted as Text";
           row.cells.put(column, new InputRow.Cell(cell.text(), false, confirmation));
@@ -383,13 +400,17 @@ final class RowReader implements Source.Content {
   /* A title may be the name of the key, so one column alone is no header of a wider table. */
   private boolean isHeader(List<String> cells) {
     long filled = cells.stream().filter(cell -> !cell.isBlank()).count();
-    Stream<Column> named =
-        cells.stream().flatMap(cell -> Stream.ofNullable(Column.named(cell, table)));
-    return filled >= Math.min(2, table.fields().size())
-        && (named.anyMatch(key::contains) || !key.byShortName(cells, false).isEmpty());
+    return filled >= Math.min(2, table.fields().size()) && namesKey(cells);
   }
 
-  private InvalidInputException noHeader() {
+  private boolean namesKey(List<String> cells) {
+    List<String> given = key.uncut(cells);
+    Stream<Column> named =
+        given.stream().flatMap(name -> Stream.ofNullable(Column.named(name, table)));
+    return named.anyMatch(key::contains) || !key.byShortName(given, false).isEmpty();
+  }
+
+  private InvalidInputException noHeader(String advice) {
     return new InvalidInputException(
         Shown.sentence(
             file
@@ -398,7 +419,8 @@ final class RowReader implements Source.Content {
                     : ": the header is missing: add a first line that names the primary key "
                         + table.keyField()
                         + " and the other columns; ")
-                + fieldList()));
+                + fieldList()
+                + (source.from() == null ? advice : "")));
   }
 
   private String fieldList() {
@@ -422,8 +444,9 @@ final class RowReader implements Source.Content {
     }
   }
 
-  private void useNames(Place place, List<String> given) {
-    names = given;
+  private void useNames(Place place, List<String> header) {
+    names = header;
+    List<String> given = key.uncut(header);
     columns.clear();
     baseAt = -1;
     expiryAt = -1;
@@ -443,8 +466,8 @@ final class RowReader implements Source.Content {
       } else if (InputText.isUndecoded(name)) {
         throw place.refused("the name of a field " + Place.UNDECODED);
       } else if (!name.isBlank()) {
-        if (!options.ignoresUnknown) {
-          throw place.refused(
+        if (!options.ignoresUnknown && unknownColumn == null) {
+          unknownColumn = place.refused(
               Shown.sentence(
                   "there is no field "
                       + Place.quoted(name)

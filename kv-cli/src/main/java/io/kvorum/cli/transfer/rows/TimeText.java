@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import java.time.temporal.Temporal;
+import java.time.OffsetDateTime;
+import java.time.Instant;
+import java.util.Optional;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -102,6 +106,9 @@ final class TimeText {
    * @param type the simple name of the field's class
    */
   String read(String text, String type) {
+    if (text.equals("infinity") || text.equals("-infinity")) {
+      return end(text.equals("infinity"), type).orElse(text);
+    }
     Matcher parts = PARTS.matcher(text);
     boolean hasTime = parts.matches();
     if (!hasTime && EPOCH.matcher(text).matches()) {
@@ -121,10 +128,24 @@ final class TimeText {
       if (day == null) {
         return type.equals("LocalTime") && offset == null ? time.toString() : text;
       }
-      return typed(date(day).atTime(time), offset, type, text);
+      boolean lacksZone = offset == null && zone == null && !type.startsWith("Local");
+      return typed(date(day, lacksZone).atTime(time), offset, type, text);
     } catch (DateTimeException e) {
       return text; // the field's own parser accepts or refuses it
     }
+  }
+
+  /** The last or first value of a type, which stands for PostgreSQL's infinity. */
+  private static Optional<String> end(boolean isLast, String type) {
+    Temporal end =
+        switch (type) {
+          case "LocalDate" -> isLast ? LocalDate.MAX : LocalDate.MIN;
+          case "LocalDateTime" -> isLast ? LocalDateTime.MAX : LocalDateTime.MIN;
+          case "Instant" -> isLast ? Instant.MAX : Instant.MIN;
+          case "OffsetDateTime", "ZonedDateTime" -> isLast ? OffsetDateTime.MAX : OffsetDateTime.MIN;
+          default -> null;
+        };
+    return Optional.ofNullable(end).map(Temporal::toString);
   }
 
   /** As {@link #read}, also for the years before 1 and after 9999, and offsets with seconds. */
@@ -180,7 +201,7 @@ final class TimeText {
     return LocalTime.parse("00:" + parts.group(3).replace(',', '.')).withHour(hour);
   }
 
-  private LocalDate date(String text) {
+  private LocalDate date(String text, boolean lacksZone) {
     Matcher parts = DATE.matcher(text);
     if (SHORT_YEAR.matcher(text).matches()) {
       throw new IllegalArgumentException(
@@ -196,12 +217,12 @@ final class TimeText {
     } else if (parts.group(4).length() < 4) {
       throw new DateTimeException("no year");
     }
-    return orderOf(first, second, parts.group(2).equals(".")) == Order.DMY
+    return orderOf(first, second, parts.group(2).equals("."), lacksZone) == Order.DMY
         ? LocalDate.of(third, second, first)
         : LocalDate.of(third, first, second);
   }
 
-  private Order orderOf(int first, int second, boolean hasPoints) {
+  private Order orderOf(int first, int second, boolean hasPoints, boolean lacksZone) {
     Order named = order.named();
     if (named != null || hasPoints || first == second) {
       return named == null ? Order.DMY : named;
@@ -210,7 +231,8 @@ final class TimeText {
     if (own == null) {
       throw new IllegalArgumentException(
           "is ambiguous: it can begin with the day or the month; add --date-order dmy"
-              + " or --date-order mdy");
+              + " or --date-order mdy"
+              + (lacksZone ? ", and --zone for its missing time zone" : ""));
     } else if (!order.admits(own)) {
       throw new IllegalArgumentException(
           "has day and month in another order than another date; write all dates in one order");

@@ -245,7 +245,8 @@ public final class Shape {
         field.describeFields(),
         List.copyOf(field.constants),
         field.element == null ? List.of() : field.element.innermostConstants(),
-        field.hasDefault && !isSealed() ? Json.text(field.defaultValue) : null);
+        field.hasDefault && !isSealed() ? Json.text(field.defaultValue) : null,
+        field.isRemoved);
   }
 
   private List<String> innermostConstants() {
