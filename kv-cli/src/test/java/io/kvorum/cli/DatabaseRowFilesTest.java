@@ -155,7 +155,7 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
         Arguments.of("postgres", "id,tags\n1,{}\n2,{{a}}\n", "line 3: field tags", "not a valid"),
         Arguments.of("postgres", "id,hash\n1,\\x\n2,ab\n", "line 3: field hash", "bytea_output"),
         Arguments.of("postgres", "id,pause\n1,1 day\n2,1 mon\n", "line 3: field pause", "months"),
-        Arguments.of("postgres", "id,at\n1,\n2,infinity\n", "line 3: field at", "not a valid"),
+        Arguments.of("postgres", "id,at\n1,\n2,epoch\n", "line 3: field at", "not a valid"),
         Arguments.of(
             "postgres", "id\ttext\n1\ta\n2\tC:\\data\n", "line 3: field text", "--format csv"),
         Arguments.of("postgres", "id,text\n1,a\n(1 row)\n", "line 3", "1 cell,"),
@@ -209,7 +209,7 @@ final class DatabaseRowFilesTest extends OneNodeFixture {
     assertThat(notes.get(1L)).extracting(Note::text).isEqualTo("NULL");
     assertThat(load(0, "--from sqlite", "id\ttext\n1\t\n").err())
         .contains("line 2: took an empty cell for null");
-    assertThat(load(0, "", "\"id\",\"text\"\n\"1\",\"a\\\\b\"\n").err()).contains("--from mysql");
+    assertThat(load(2, "", "\"id\",\"text\"\n\"1\",\"a\\\\b\"\n").err()).contains("escapes");
   }
 
   enum Plan {

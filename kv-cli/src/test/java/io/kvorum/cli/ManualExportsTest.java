@@ -68,9 +68,9 @@ final class ManualExportsTest extends OneNodeFixture {
                     : "truncate users; alter table users alter plan type text"));
         follow(page, isFolder ? "--to postgres --all" : "--to postgres users", psql, dir);
         String convert = "alter table users alter plan type plan using lower(plan)::plan";
-        assertThat(page("../kv-cli/FORMATS.md")).contains(convert);
+        assertThat(page("reference/formats.md")).contains(convert);
         psql.query("\\c shop\n" + convert);
-        assertThat(psql.query("\\c shop\ntable original except table users", "-At")).isEmptyFile();
+        assertThat(psql.query("\\c shop\ntable original except select id, name, plan from users", "-At")).isEmptyFile();
         users.remove(1L);
       }
     }

@@ -8,6 +8,9 @@ import static java.util.Comparator.nullsFirst;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.records.WorkQueue;
+import io.kvorum.api.Codec;
+import java.time.LocalDateTime;
 import io.kvorum.api.KvEntry;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.process.JavaCommand;
@@ -52,7 +55,9 @@ final class PostgresExportTest extends OneNodeFixture {
   void clear(@TempDir Path files) {
     dir = files;
     file = dir.resolve("rows.csv");
-    kv.deletePrefix("rows/".getBytes(UTF_8));
+    for (String name : List.of("rows/", "back/", "outbox/")) {
+      kv.deletePrefix(name.getBytes(UTF_8));
+    }
   }
 
   private <K, R extends Record> Table<K, R> open(Class<R> row, Class<K> key) {
@@ -152,6 +157,110 @@ final class PostgresExportTest extends OneNodeFixture {
     assertThat(Files.readString(file)).contains("{00:00:00.000000001}", "12:00:00.123456789+00:00");
   }
 
+  record Ends(long id, Instant at, LocalDate day, LocalDateTime local, OffsetDateTime offset) {}
+
+  @Test
+  @Tag("gate")
+  void theEndsOfTimeAreInfinityAndComeBack() {
+    List<Ends> rows =
+        List.of(
+            new Ends(1, Instant.MAX, LocalDate.MAX, LocalDateTime.MAX, OffsetDateTime.MAX),
+            new Ends(2, Instant.MIN, LocalDate.MIN, LocalDateTime.MIN, OffsetDateTime.MIN));
+    Table<Long, Ends> table = open(Ends.class, Long.class);
+    table.insertAll(rows);
+    export(0);
+    assertThat(file)
+        .content()
+        .contains("\"1\"" + ",\"infinity\"".repeat(4), "\"2\"" + ",\"-infinity\"".repeat(4));
+
+    table.entries().removeAll();
+    run(0, "tables import --from postgres rows " + file);
+    assertThat(table.entries().map(KvEntry::getValue).stream()).isEqualTo(rows);
+  }
+
+  record LongKey(int first, int aPartThatGoesOnForLongerThanTheLimitOfAnyDatabaseEverAllows) {}
+
+  record LongNames(LongKey id, int aNameThatGoesOnForLongerThanTheLimitOfAnyDatabaseEverAllows) {}
+
+  @Test
+  @Tag("gate")
+  void longNamesAreCutAndKnownAgain() throws IOException {
+    Table<LongKey, LongNames> table = open(LongNames.class, LongKey.class);
+    LongNames row = new LongNames(new LongKey(1, 2), 3);
+    table.insert(row);
+    export(0);
+    String rest = "_that_goes_on_for_longer_than_the_limit_of_any_database_e";
+    assertThat(Files.readAllLines(file).getFirst()).isEqualTo("first,a_part" + rest + ",a_name" + rest);
+
+    table.entries().removeAll();
+    run(0, "tables import --from postgres rows " + file);
+    assertThat(table.get(row.id())).isEqualTo(row);
+  }
+
+  record Twins(
+      long id,
+      int aNameThatGoesOnForLongerThanTheLimitOfAnyDatabaseEverAllows,
+      int aNameThatGoesOnForLongerThanTheLimitOfAnyDatabaseEverAllowed) {}
+
+  @Test
+  void namesThatDifferOnlyBeyondTheLimitAreRefusedInBothDirections() throws IOException {
+    open(Twins.class, Long.class);
+    assertThat(export(1).err()).contains("two fields of table rows", "63 bytes");
+    Files.writeString(file, "id,a_name_that_goes_on_for_longer_than_the_limit_of_any_database_e\n");
+    assertThat(run(2, "tables import --from postgres rows " + file).err()).contains("no field");
+  }
+
+  record OldHome(String city, String code) {}
+
+  record Before(long id, String passport, OldHome home, Map<String, List<OldHome>> visits) {}
+
+  record Home(String city) {}
+
+  record After(long id, Home home, Map<String, List<Home>> visits) {}
+
+  @Test
+  @Tag("gate")
+  void removedFieldsAreLeftOutAtAnyDepth() throws IOException {
+    OldHome home = new OldHome("Oslo", "secret");
+    open(Before.class, Long.class)
+        .insert(new Before(1, "secret", home, Map.of("code", List.of(home))));
+    Table.builder("rows", After.class, "id", Long.class)
+        .removed("passport", "")
+        .removed("home.code", "")
+        .removed("visits.code", "")
+        .open(kv);
+
+    export(0);
+    assertThat(Files.readString(file).replace("\"", ""))
+        .isEqualTo("id,home,visits\n1,{city:Oslo},{code:[{city:Oslo}]}\n");
+    run(0, "tables export --to postgres --all " + dir.resolve("copy"));
+    try (Stream<Path> scripts = Files.list(dir.resolve("copy"))) {
+      assertThat(scripts)
+          .isNotEmpty()
+          .allSatisfy(script -> assertThat(script).content().doesNotContain("secret", "passport"));
+    }
+  }
+
+  @Test
+  @Tag("gate")
+  void anExportOfAllTablesNamesWhatItLeavesOut() {
+    open(Text.class, Long.class).insert(new Text(1, "a"));
+    String export = "tables export --to postgres --all " + dir;
+    assertThat(run(0, export + "/first").err()).doesNotContain("left out");
+
+    WorkQueue<Text> outbox = WorkQueue.builder("outbox", Text.class).open(kv);
+    LongStream.range(0, 17).forEach(id -> outbox.enqueue(new Text(id, "a")));
+    kv.counter("visits").add(5);
+    kv.map("carts/", Codec.utf8(), Codec.utf8()).putAll(Map.of("a", "1", "b", "2"));
+    assertThat(run(0, export + "/second").err())
+        .contains("queue outbox is left out, with 17 jobs", "3 keys", "carts/* (2 keys", "visits")
+        .doesNotContain("rows/", "outbox/");
+
+    // One size now covers these keys and the table between them.
+    LongStream.range(0, 30).forEach(id -> kv.counter((id < 15 ? "ra" : "rz") + id).add(1));
+    assertThat(run(0, export + "/third").err()).contains("now 33 keys", "and more");
+  }
+
   record Text(long id, String value) {}
 
   record Texts(long id, List<String> value) {}
@@ -184,7 +293,7 @@ final class PostgresExportTest extends OneNodeFixture {
         Arguments.of(new Grid(7, Arrays.asList(List.of(1), null)), "null"),
         Arguments.of(new Day(7, LocalDate.of(-4713, 11, 23)), "type date"),
         Arguments.of(new Day(7, LocalDate.of(5_874_898, 1, 1)), "type date"),
-        Arguments.of(new Moment(7, Instant.MAX), "type timestamp"),
+        Arguments.of(new Moment(7, Instant.MAX.minusNanos(1)), "type timestamp"),
         Arguments.of(new Moment(7, Instant.parse("+294276-12-31T23:59:59.9999999Z")), "timestamp"),
         Arguments.of(new Closing(7, OffsetTime.parse("12:00+16:00")), "type timetz"),
         Arguments.of(new Pause(7, Duration.ofSeconds(Long.MIN_VALUE)), "type interval"),
@@ -206,6 +315,7 @@ final class PostgresExportTest extends OneNodeFixture {
   @Test
   void otherDatabasesAndFormatsAreRefused() {
     open(Text.class, Long.class);
+    run(2, "tables export --to postgres --refresh rows " + file);
     run(2, "tables export --to mysql rows " + file);
     run(2, "tables export --to postgres --format tsv rows " + file);
     run(2, "tables export --to postgres rows " + dir.resolve("rows.xlsx"));

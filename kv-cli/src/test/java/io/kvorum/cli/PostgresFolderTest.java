@@ -7,6 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.sql.Statement;
+import java.sql.ResultSet;
+import java.sql.DriverManager;
+import java.sql.Connection;
+import java.time.LocalDate;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
@@ -45,6 +50,7 @@ final class PostgresFolderTest extends OneNodeFixture {
   private DatabasePrograms psql;
   private Path dir;
   private Path folder;
+  private int refreshes;
 
   @BeforeAll
   void startPostgres(@TempDir Path data) throws Exception {
@@ -112,7 +118,7 @@ final class PostgresFolderTest extends OneNodeFixture {
     Table.builder("everyType", EveryType.class, "id", EveryType.Key.class).open(kv).insertAll(rows);
     notes("empty");
 
-    assertThat(export(0, " --json").out()).startsWith("{\"tables\":2,\"rows\":400,\"timestamp\":");
+    assertThat(export(0, " --json --without-expiries").out()).startsWith("{\"tables\":2,\"rows\":400,\"timestamp\":");
     load();
 
     assertThat(Files.getPosixFilePermissions(folder)).isEqualTo(fromString("rwx------"));
@@ -150,6 +156,7 @@ final class PostgresFolderTest extends OneNodeFixture {
 
     export(0, "");
     load();
+    refresh();
 
     for (String name : names) {
       assertThat(select("select text from public.\"" + name + '"')).containsExactly(name);
@@ -175,7 +182,7 @@ final class PostgresFolderTest extends OneNodeFixture {
   record Offer(long id, String expireAt) {}
 
   @Test
-  void onlyATableWithExpiringRowsGetsTheirColumn() throws Exception {
+  void theOptionDecidesOnTheColumnOfExpiries() throws Exception {
     notes("lasting").insert(new Note(1, "a"));
     Table<Long, Note> tokens = notes("tokens");
     tokens.insertAll(List.of(new Note(1, "a"), new Note(3, "c")));
@@ -187,7 +194,7 @@ final class PostgresFolderTest extends OneNodeFixture {
     export(0, "");
     load();
 
-    assertThat(columns("lasting")).containsExactly("id bigint", "text text");
+    assertThat(columns("lasting")).containsExactly("id bigint", "text text", "expire_at timestamp with time zone");
     String hours = "round(extract(epoch from %s - now()) / 3600)";
     assertThat(select("select id, text, " + hours.replace("%s", "expire_at") + " from tokens"))
         .containsExactly("1|a|", "2|b|10", "3|c|");
@@ -227,6 +234,125 @@ final class PostgresFolderTest extends OneNodeFixture {
     assertThat(select("table b")).isEmpty();
   }
 
+  private void refresh() throws Exception {
+    folder = dir.resolve("refresh-" + refreshes++);
+    export(0, " --refresh");
+    load();
+  }
+
+  @Test
+  void aRefreshReplacesRowsAndKeepsViewsIndexesAndOtherTables() throws Exception {
+    Table<Long, Note> notes = notes("a");
+    notes.insertAll(List.of(new Note(1, "gone"), new Note(2, "old")));
+    refresh();
+    psql.query(
+        "create view texts as select text, expire_at is null from a; create index own on a (text);"
+            + "create table mine as table a; create table heir () inherits (a);"
+            + "insert into heir values (9, 'heir');");
+
+    notes.remove(1L);
+    notes.put(new Note(2, "new"), Duration.ofHours(1));
+    notes("b").insert(new Note(1, "b"));
+    refresh();
+    load();
+
+    assertThat(select("table texts")).containsExactly("new|f", "heir|t");
+    assertThat(select("select text from mine")).containsExactly("gone", "old");
+    assertThat(select("select indexname from pg_indexes where schemaname = 'public' order by 1"))
+        .containsExactly("a_pkey", "b_pkey", "own");
+    assertThat(select("table b")).containsExactly("1|b|");
+  }
+
+  @Test
+  void aRefreshThatMeetsAnotherTableChangesNothing() throws Exception {
+    notes("a").insert(new Note(1, "old"));
+    refresh();
+    notes("a").put(new Note(1, "new"));
+    notes("b").insert(new Note(1, "new"));
+    psql.query("create table b (like a including all); insert into b values (1, 'mine');");
+    String both = "select text from a union all select text from b";
+
+    String adoption = "COMMENT ON TABLE public.b IS 'A copy of the Kvorum table b'";
+    assertThatThrownBy(this::refresh)
+        .hasMessageContainingAll("no earlier load has created public.b", adoption);
+    assertThat(select(both)).containsExactly("old", "mine");
+
+    psql.query(adoption + "; create table child (a bigint references a on delete cascade);");
+    psql.query("insert into child values (1)");
+    assertThatThrownBy(this::load).hasMessageContaining("foreign key");
+    assertThat(select("table child")).containsExactly("1");
+
+    psql.query("drop table child; alter table b add constraint picky check (text <> 'new')");
+    assertThatThrownBy(this::load).hasMessageContaining("picky");
+    assertThat(select(both)).containsExactly("old", "mine");
+
+    psql.query(
+        "alter table b drop constraint picky; alter table a add foreign key (id) references b deferrable");
+    load();
+    assertThat(select(both)).containsExactly("new", "new");
+  }
+
+  @Test
+  void aReportThatBeganBeforeARefreshFindsNoEmptyTable() throws Exception {
+    notes("a").insert(new Note(1, "a"));
+    refresh();
+    try (Connection report = DriverManager.getConnection(psql.jdbcUrl());
+        Statement query = report.createStatement()) {
+      query.execute("begin isolation level repeatable read; select 1");
+      load();
+      try (ResultSet rows = query.executeQuery("table a")) {
+        assertThat(rows.next()).isTrue();
+      }
+    }
+  }
+
+  record Person(long id, String fullName, String passport) {}
+
+  record Customer(long id, String shownName, int visits) {}
+
+  @Test
+  void aRefreshFollowsTheSchema() throws Exception {
+    Table.builder("people", Person.class, "id", Long.class).open(kv).insert(new Person(1, "Ada", "X1"));
+    refresh();
+    psql.query("create view report as select full_name, passport from people");
+
+    Table.builder("people", Customer.class, "id", Long.class)
+        .renamed("fullName", "shownName")
+        .removed("passport", "")
+        .added("visits", 7)
+        .open(kv);
+    refresh();
+    load();
+
+    assertThat(select("table report")).containsExactly("Ada|");
+    assertThat(select("select shown_name, visits from people")).containsExactly("Ada|7");
+  }
+
+  @Test
+  void aRefreshAdmitsTheFirstKeyWithANullPart() throws Exception {
+    Table<Word, Entry> words = Table.builder("words", Entry.class, "id", Word.class).open(kv);
+    refresh();
+    assertThat(constraints("words")).containsExactly("PRIMARY KEY (language, word)");
+
+    words.insert(new Entry(new Word(null, "a")));
+    refresh();
+    load();
+    assertThat(constraints("words")).containsExactly("UNIQUE NULLS NOT DISTINCT (language, word)");
+    assertThat(select("table words")).containsExactly("|a|");
+  }
+
+  record Validity(long id, Instant since, Instant until, List<LocalDate> days) {}
+
+  @Test
+  void theEndsOfTimeArriveAsInfinity() throws Exception {
+    Table.builder("terms", Validity.class, "id", Long.class)
+        .open(kv)
+        .insert(new Validity(1, Instant.MIN, Instant.MAX, List.of(LocalDate.MAX)));
+    export(0, " --without-expiries");
+    load();
+    assertThat(select("table terms")).containsExactly("1|-infinity|infinity|{infinity}");
+  }
+
   @Test
   void aFailedExportLeavesNoFolder() throws Exception {
     assertThat(export(2, "").err()).contains("no tables");
@@ -255,7 +381,7 @@ final class PostgresFolderTest extends OneNodeFixture {
     load();
 
     assertThat(tables()).containsExactly("a");
-    assertThat(select("table a")).containsExactly("1|then");
+    assertThat(select("table a")).containsExactly("1|then|");
   }
 
   @Test
@@ -275,7 +401,7 @@ final class PostgresFolderTest extends OneNodeFixture {
     assertThat(export(0, "").err()).contains("table old is left out");
     load();
     assertThat(tables()).containsExactly("next");
-    assertThat(select("table next")).containsExactly("1|a");
+    assertThat(select("table next")).containsExactly("1|a|");
   }
 
   @Test
@@ -300,7 +426,7 @@ final class PostgresFolderTest extends OneNodeFixture {
     }
     load();
     assertThat(dir.resolve("b.csv")).content().contains("second");
-    assertThat(select("table a union all table b")).containsExactly("1|first", "1|second");
+    assertThat(select("table a union all table b")).containsExactly("1|first|", "1|second|");
   }
 
   private static String addressOf(KvNode node) {
@@ -348,7 +474,7 @@ final class PostgresFolderTest extends OneNodeFixture {
     }
     load();
 
-    assertThat(select("select count(*) from a natural join b")).containsExactly("" + rows);
+    assertThat(select("select count(*) from a join b using (id, text)")).containsExactly("" + rows);
     assertThat(select("select id from a where text <> 'n' || id")).containsExactly("" + (rows - 1));
   }
 }

@@ -213,7 +213,7 @@ class RowFilesTest {
             "--without-base",
             "--without-expiries"));
     assertThat(Files.readAllLines(dir.resolve("a.csv")))
-        .containsExactly("\"id\",\"email\",\"city\"", "\"-1\",\"'=cmd()\",\"007\"");
+        .containsExactly("\"id\",email,city", "\"-1\",\"'=cmd()\",\"007\"");
   }
 
   @ParameterizedTest

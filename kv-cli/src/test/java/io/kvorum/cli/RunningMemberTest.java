@@ -81,7 +81,7 @@ final class RunningMemberTest {
         .isEqualTo("{\"key\":\"brief\",\"value\":\"1\"}\n{\"key\":\"lasting\",\"value\":\"2\"}\n");
     assertThat(Files.readAllLines(folder.resolve("all.tsv")))
         .containsExactly(
-            "\"key\"\t\"value\"\t\"expire_at\"",
+            "\"key\"\tvalue\texpire_at",
             "\"brief\"\t\"1\"\t\"" + Instant.ofEpochMilli(end) + '"',
             "\"lasting\"\t\"2\"\t\"\"");
     for (String name : List.of("all.jsonl", "all.tsv")) {

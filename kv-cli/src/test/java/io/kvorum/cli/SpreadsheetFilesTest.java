@@ -148,6 +148,10 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
           note   | Room 12    | Room 13
           note   | 1-2        | 2 pcs
           note   | 1/2        | 1 cup
+          note   | 2.10       | Rev 10
+          note   | 555-0100   | 555-0199
+          note   | true       | false
+          note   | 2027-03-01 | 2027-04-15
           note   | high       | 4.50E+00
           note   | high       | "1,2E+15"
           note   | why        | why?
@@ -195,7 +199,7 @@ final class SpreadsheetFilesTest extends OneNodeFixture {
           amount | 1234567890123456  | 1.23457E+15
           rate   | 0.001             | 1
           rate   | 0.123456789012    | 0.123456789
-          note   | 10%               | 11%
+          note   | 10.6%             | 11%
           note   | 5 pm              | 05:00:00 PM
           note   | SEPT2             | 2-Sep
           note   | true              | TRUE

@@ -135,7 +135,9 @@ public record CsvHeader(
         boolean isMarked = isMarked(cells);
         boolean isQuoted = isMarked || cells.stream().allMatch(CsvRows.Cell::isQuoted);
         boolean isPadded =
-            cells.size() > 1 && cells.stream().skip(1).allMatch(CsvRows.Cell::isTrimmed);
+            cells.size() > 1
+                && cells.stream().skip(1).allMatch(cell ->
+                    cell.isTrimmed() || text.contains(separator + " \"" + cell.text()));
         return Optional.of(new Line(place, separator, names, isQuoted, isMarked, isPadded));
       }
     }

@@ -26,7 +26,7 @@ public final class NullWords {
       return false;
     }
     return isText
-        ? (header.isQuoted() ? ANY : OF_DATABASES).matcher(cell.text()).matches()
+        ? (header.isQuoted() && !header.isPadded() ? ANY : OF_DATABASES).matcher(cell.text()).matches()
         : isUsual(cell.text());
   }
 

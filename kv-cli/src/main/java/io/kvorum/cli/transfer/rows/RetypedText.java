@@ -67,8 +67,9 @@ final class RetypedText {
           && TRUE.matcher(stored).matches() == TRUE.matcher(saved).matches();
     }
     String serial = saved.replace(',', '.');
+    String time = SERIAL.matcher(serial).matches() ? TimeText.ofSerial(serial, EPOCH) : saved;
     return isSameNumber(stored, saved)
-        || isSameTime(stored, SERIAL.matcher(serial).matches() ? TimeText.ofSerial(serial, EPOCH) : saved);
+        || (!layout(stored).equals(layout(saved)) && isSameTime(stored, time));
   }
 
   private static boolean isSameNumber(String stored, String saved) {
@@ -111,7 +112,7 @@ final class RetypedText {
   private static boolean isSameTime(String stored, String saved) {
     boolean hasTime = TIME.matcher(stored).find();
     boolean isDate = DATE.matcher(saved).matches();
-    if (!(isDate || (hasTime && TIME.matcher(saved).find())) || layout(stored).equals(layout(saved))) {
+    if (!isDate && !(hasTime && TIME.matcher(saved).find())) {
       return false;
     } else if (PART_OF_SECOND.matcher(stored).find()) {
       return isValue(saved); // rounding can change each part, and Excel saves only 30:15.5
@@ -124,7 +125,10 @@ final class RetypedText {
         return false;
       }
     }
-    added.removeIf(part -> part.contains(0) || (isDate && part.contains(1)));
+    added.removeIf(part ->
+        part.contains(0)
+            || (isDate && part.contains(1))
+            || (saved.endsWith("AM") && part.contains(12)));
     boolean lacksYear = isDate && old.size() - stored.chars().filter(each -> each == ':').count() == (hasTime ? 3 : 2);
     return (hasTime || old.size() > 1) && (added.isEmpty() || (lacksYear && added.size() == 1 && !added.getFirst().isEmpty()));
   }

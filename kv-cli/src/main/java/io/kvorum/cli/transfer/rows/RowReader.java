@@ -4,6 +4,7 @@ package io.kvorum.cli.transfer.rows;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import java.util.regex.Pattern;
 import io.kvorum.cli.transfer.format.NullWords;
 import java.util.Optional;
 import com.fasterxml.jackson.core.JsonParser;
@@ -59,6 +60,10 @@ final class RowReader implements Source.Content {
 
   /** Characters by which a file may spell a row longer than it is stored. */
   private static final int SPELLING_CHARS = 1 << 12;
+
+  /** Bare, or as MySQL, PostgreSQL and SQLite mark it. */
+  private static final Pattern HEX =
+      Pattern.compile("(?=.)(0x|\\\\x)?(\\p{XDigit}{2})*+|X'\\p{XDigit}*+'");
 
   private static final String HEX_OR_BASE64 = "bytes in hex or in Base64";
 
@@ -247,10 +252,7 @@ final class RowReader implements Source.Content {
   }
 
   private static boolean isHex(String text) {
-    int start = text.startsWith("0x") || text.startsWith("\\x") ? 2 : 0;
-    return !text.isEmpty()
-        && text.length() % 2 == 0
-        && text.chars().skip(start).allMatch(HexFormat::isHexDigit);
+    return HEX.matcher(text).matches();
   }
 
   /* Takes the cells of the columns that are no fields. */

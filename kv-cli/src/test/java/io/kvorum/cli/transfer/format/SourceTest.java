@@ -74,6 +74,7 @@ class SourceTest {
     refused("a,1\nb,2\n", "no line names the columns");
     refused("", "is empty");
     refused("key,value\na,1\nb,2,3\n", "line 3: there are more cells than columns");
+    refused("key,value,note\na,1,\nb,4,50,\n", "line 3: there are more cells than columns");
     refused("title\nkey,value\n\"a\nb\",1\n,2\n", "line 5: the key is empty");
     refused("key,value\na,1\nb\n", "line 3: there is no value");
     refused("key,value\na,\"1\nb,2\n", "line 2: a quoted cell is malformed");
@@ -121,7 +122,7 @@ class SourceTest {
         .containsExactly("opt='--verbose'", "mail='@home'");
     assertThat(said).isEmpty();
 
-    assertThat(read("\"key\",\"value\"\n\"a\",\"'-x'\"\n")).containsExactly("a=-x'");
+    assertThat(read("\"key\",value\n\"a\",\"'-x'\"\n")).containsExactly("a=-x'");
   }
 
   @Test
@@ -249,6 +250,7 @@ class SourceTest {
         Arguments.of("key,value\n'+49,''=x\n", Origin.SQLITE, "'+49=''=x", "+49='=x"),
         Arguments.of("key\tvalue\na\tb\\nc\n", Origin.MYSQL, "a=b\nc", "a=b\\nc"),
         Arguments.of("key\tvalue\na\t\"b\"\n", Origin.MYSQL, "a=\"b\"", "a=b"),
+        Arguments.of("\"key\",\"value\"\n1,\"'+47\"\n", Origin.OTHER, "1='+47", "1=+47"),
         Arguments.of("key,value\na,NULL\n", Origin.POSTGRES, "a=NULL", "a=NULL"));
   }
 
@@ -267,6 +269,14 @@ class SourceTest {
   void theNullOfADatabaseIsNoValue() {
     options.from = Origin.POSTGRES;
     refused("key\tvalue\na\t\\N\n", "line 2: there is no value");
+  }
+
+  @Test
+  void theWordForNullIsNoValueAndNoExpiry() throws IOException {
+    refused("key,value,expire_at\na,1,NA\n", "--null NA");
+    options.nullWord = "NA";
+    assertThat(read("key,value,expire_at\na,1,NA\nb,\"NA\",\n")).containsExactly("a=1", "b=NA");
+    refused("key,value\na,NA\n", "line 2: there is no value");
   }
 
   private void refused(String content, String why) {
