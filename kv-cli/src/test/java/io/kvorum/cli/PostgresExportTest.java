@@ -8,6 +8,7 @@ import static java.util.Comparator.nullsFirst;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.api.Codec;
 import java.time.LocalDateTime;
@@ -259,6 +260,9 @@ final class PostgresExportTest extends OneNodeFixture {
     // One size now covers these keys and the table between them.
     LongStream.range(0, 30).forEach(id -> kv.counter((id < 15 ? "ra" : "rz") + id).add(1));
     assertThat(run(0, export + "/third").err()).contains("now 33 keys", "and more");
+
+    kv.put(kv.scan(KeyRange.prefix("outbox/count/".getBytes(UTF_8)), 1).getFirst().key(), new byte[1]);
+    assertThat(run(0, export + "/fourth").err()).contains("outbox is left out, with a damaged");
   }
 
   record Text(long id, String value) {}

@@ -178,7 +178,7 @@ final class RoundTripTest extends OneNodeFixture {
           "id","price","stock"/1,15.000,2.000   | line 2: field stock | --decimal
           id,price/1,1.250                      | line 2: field price | --decimal
           id;price/1;2,5/2;2.5                  | line 3: field price | decimal mark
-          "id";"price"/1;1.250/2;2,5            | line 3: field price | decimal mark
+          "id";price/1;1.250/2;2,5              | line 3: field price | decimal mark
           id,day/1,1-May-24                     | two digits          | 2030-01-31
           id,price/1,nan                        | line 2: field price | not a valid
           """)

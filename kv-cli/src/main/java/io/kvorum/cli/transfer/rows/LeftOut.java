@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.raft.internal.tools.Wording;
@@ -30,10 +31,7 @@ final class LeftOut {
   static List<String> sentences(Schemas schemas, List<Description> owners, KeySpaceOptions store) {
     List<String> all = new ArrayList<>();
     for (Description queue : owners.stream().filter(Description::isQueue).toList()) {
-      Jobs.Status status = schemas.queue(queue.name()).status();
-      all.add(
-          (queue + " is left out, with " + Shown.count(status.depth(), "job"))
-              + (" and " + Shown.count(status.deadLetters(), "dead letter")));
+      all.add(queue + " is left out, with " + size(schemas.queue(queue.name())));
     }
     List<PrefixSize> others = new ArrayList<>();
     addOthers(new byte[0], owners, store, others);
@@ -73,6 +71,15 @@ final class LeftOut {
 
   private static PrefixSize sum(List<PrefixSize> sizes) {
     return sizes.stream().reduce(PrefixSize::plus).orElseThrow();
+  }
+
+  /* The tables are exported even beside a damaged queue. */
+  private static String size(Jobs queue) {
+    try {
+      return Shown.count(queue.size(), "job");
+    } catch (CodecException damaged) {
+      return "a damaged count of its jobs";
+    }
   }
 
   private static String size(PrefixSize size) {

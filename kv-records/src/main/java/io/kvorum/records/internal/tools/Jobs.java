@@ -81,6 +81,12 @@ public final class Jobs {
         (int) alive);
   }
 
+  /** The number of jobs, with the dead ones. It reads only the queue's counters. */
+  public long size() {
+    JobReader snapshot = snapshot();
+    return QueueGauges.sum(snapshot, QueueStore.JOB) + QueueGauges.sum(snapshot, QueueStore.DEAD);
+  }
+
   /** Reads a bounded number of tickets, however deep the queue is. */
   public JobCounts counts() {
     return counts(snapshot());
