@@ -70,7 +70,10 @@ final class ManualExportsTest extends OneNodeFixture {
         String convert = "alter table users alter plan type plan using lower(plan)::plan";
         assertThat(page("reference/formats.md")).contains(convert);
         psql.query("\\c shop\n" + convert);
-        assertThat(psql.query("\\c shop\ntable original except select id, name, plan from users", "-At")).isEmptyFile();
+        assertThat(
+                psql.query(
+                    "\\c shop\ntable original except select id, name, plan from users", "-At"))
+            .isEmptyFile();
         users.remove(1L);
       }
     }

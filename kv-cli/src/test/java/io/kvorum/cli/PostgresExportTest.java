@@ -8,12 +8,11 @@ import static java.util.Comparator.nullsFirst;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.KeyRange;
-import io.kvorum.records.WorkQueue;
 import io.kvorum.api.Codec;
-import java.time.LocalDateTime;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
 import io.kvorum.testkit.process.JavaCommand;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -22,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
@@ -191,7 +191,8 @@ final class PostgresExportTest extends OneNodeFixture {
     table.insert(row);
     export(0);
     String rest = "_that_goes_on_for_longer_than_the_limit_of_any_database_e";
-    assertThat(Files.readAllLines(file).getFirst()).isEqualTo("first,a_part" + rest + ",a_name" + rest);
+    assertThat(Files.readAllLines(file).getFirst())
+        .isEqualTo("first,a_part" + rest + ",a_name" + rest);
 
     table.entries().removeAll();
     run(0, "tables import --from postgres rows " + file);
@@ -261,7 +262,8 @@ final class PostgresExportTest extends OneNodeFixture {
     LongStream.range(0, 30).forEach(id -> kv.counter((id < 15 ? "ra" : "rz") + id).add(1));
     assertThat(run(0, export + "/third").err()).contains("now 33 keys", "and more");
 
-    kv.put(kv.scan(KeyRange.prefix("outbox/count/".getBytes(UTF_8)), 1).getFirst().key(), new byte[1]);
+    kv.put(
+        kv.scan(KeyRange.prefix("outbox/count/".getBytes(UTF_8)), 1).getFirst().key(), new byte[1]);
     assertThat(run(0, export + "/fourth").err()).contains("outbox is left out, with a damaged");
   }
 

@@ -7,11 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.sql.Statement;
-import java.sql.ResultSet;
-import java.sql.DriverManager;
-import java.sql.Connection;
-import java.time.LocalDate;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
@@ -24,8 +19,13 @@ import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.process.JavaCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -118,7 +118,8 @@ final class PostgresFolderTest extends OneNodeFixture {
     Table.builder("everyType", EveryType.class, "id", EveryType.Key.class).open(kv).insertAll(rows);
     notes("empty");
 
-    assertThat(export(0, " --json --without-expiries").out()).startsWith("{\"tables\":2,\"rows\":400,\"timestamp\":");
+    assertThat(export(0, " --json --without-expiries").out())
+        .startsWith("{\"tables\":2,\"rows\":400,\"timestamp\":");
     load();
 
     assertThat(Files.getPosixFilePermissions(folder)).isEqualTo(fromString("rwx------"));
@@ -194,7 +195,8 @@ final class PostgresFolderTest extends OneNodeFixture {
     export(0, "");
     load();
 
-    assertThat(columns("lasting")).containsExactly("id bigint", "text text", "expire_at timestamp with time zone");
+    assertThat(columns("lasting"))
+        .containsExactly("id bigint", "text text", "expire_at timestamp with time zone");
     String hours = "round(extract(epoch from %s - now()) / 3600)";
     assertThat(select("select id, text, " + hours.replace("%s", "expire_at") + " from tokens"))
         .containsExactly("1|a|", "2|b|10", "3|c|");
@@ -312,7 +314,9 @@ final class PostgresFolderTest extends OneNodeFixture {
 
   @Test
   void aRefreshFollowsTheSchema() throws Exception {
-    Table.builder("people", Person.class, "id", Long.class).open(kv).insert(new Person(1, "Ada", "X1"));
+    Table.builder("people", Person.class, "id", Long.class)
+        .open(kv)
+        .insert(new Person(1, "Ada", "X1"));
     refresh();
     psql.query("create view report as select full_name, passport from people");
 

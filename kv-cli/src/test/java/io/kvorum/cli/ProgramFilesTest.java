@@ -81,7 +81,16 @@ final class ProgramFilesTest extends OneNodeFixture {
             HexFormat.of().parseHex("0cc175b9"),
             Instant.parse("2030-01-31T12:00:00Z"),
             Duration.ofMinutes(90)),
-        new Part(2, " padded ", blanks == Blanks.AS_EMPTY ? "" : null, 1, null, null, noBytes, null, null),
+        new Part(
+            2,
+            " padded ",
+            blanks == Blanks.AS_EMPTY ? "" : null,
+            1,
+            null,
+            null,
+            noBytes,
+            null,
+            null),
         new Part(
             100_000,
             "'+47 555",

@@ -49,7 +49,12 @@ public record CsvHeader(
    * @param isPadded whether each name after the first has spaces around it
    */
   public record Line(
-      Place place, char separator, List<String> names, boolean isQuoted, boolean isMarked, boolean isPadded) {
+      Place place,
+      char separator,
+      List<String> names,
+      boolean isQuoted,
+      boolean isMarked,
+      boolean isPadded) {
     Place below() {
       return new Place(place.file(), place.line() + 1);
     }
@@ -136,8 +141,10 @@ public record CsvHeader(
         boolean isQuoted = isMarked || cells.stream().allMatch(CsvRows.Cell::isQuoted);
         boolean isPadded =
             cells.size() > 1
-                && cells.stream().skip(1).allMatch(cell ->
-                    cell.isTrimmed() || text.contains(separator + " \"" + cell.text()));
+                && cells.stream()
+                    .skip(1)
+                    .allMatch(
+                        cell -> cell.isTrimmed() || text.contains(separator + " \"" + cell.text()));
         return Optional.of(new Line(place, separator, names, isQuoted, isMarked, isPadded));
       }
     }

@@ -86,7 +86,8 @@ final class DatabaseCells implements CsvCells {
     } else if (source.format() != null) {
       return source.format() == FileFormat.CSV;
     }
-    return from == Origin.OTHER || (separator != '\t' && (separator != '|' || from == Origin.POSTGRES));
+    return from == Origin.OTHER
+        || (separator != '\t' && (separator != '|' || from == Origin.POSTGRES));
   }
 
   private boolean endsLinesWithReturn() throws IOException {
@@ -129,7 +130,9 @@ final class DatabaseCells implements CsvCells {
     String text = cell.text();
     if (!cell.isQuoted() && isNull(place, isText, text)) {
       return null;
-    } else if (from == Origin.OTHER && source.nullWord() == null && NullWords.isInDoubt(header, isText, cell)) {
+    } else if (from == Origin.OTHER
+        && source.nullWord() == null
+        && NullWords.isInDoubt(header, isText, cell)) {
       throw new IllegalArgumentException("can be " + NullWords.readings(text));
     } else if (!syntax.hasQuotes() && isText && looksEnclosed(text)) {
       checkFormat("a text with or without the double quotes around it");

@@ -26,13 +26,17 @@ public final class NullWords {
       return false;
     }
     return isText
-        ? (header.isQuoted() && !header.isPadded() ? ANY : OF_DATABASES).matcher(cell.text()).matches()
+        ? (header.isQuoted() && !header.isPadded() ? ANY : OF_DATABASES)
+            .matcher(cell.text())
+            .matches()
         : isUsual(cell.text());
   }
 
   /** The readings of such a cell, and the option that decides. */
   static String readings(String word) {
     String argument = word.matches("[\\w/]+") ? word : "'" + word.replace("'", "'\\''") + "'";
-    return "null or a text; add --null " + argument + " if it means null, or --null '' if no word does";
+    return "null or a text; add --null "
+        + argument
+        + " if it means null, or --null '' if no word does";
   }
 }

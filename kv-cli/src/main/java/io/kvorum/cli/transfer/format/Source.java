@@ -196,7 +196,8 @@ public final class Source implements AutoCloseable {
       } else if (nullWord() == null) {
         reading.readJson(counted);
       } else {
-        throw new InvalidInputException(name + " is JSON, which has its own null; leave out --null");
+        throw new InvalidInputException(
+            name + " is JSON, which has its own null; leave out --null");
       }
     }
   }

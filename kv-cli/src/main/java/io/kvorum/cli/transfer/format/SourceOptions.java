@@ -32,7 +32,8 @@ public final class SourceOptions {
   @Option(
       names = "--null",
       paramLabel = "WORD",
-      description = "the cell without quotes that means null, such as NULL or NA; '' if no word does")
+      description =
+          "the cell without quotes that means null, such as NULL or NA; '' if no word does")
   @Nullable String nullWord;
 
   @Option(names = "--sheet", paramLabel = "NAME", description = "the sheet of a workbook to read")

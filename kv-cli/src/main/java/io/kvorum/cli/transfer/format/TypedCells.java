@@ -50,8 +50,7 @@ final class TypedCells implements CsvCells {
 
   /* Some programs end each line with a separator. If only some lines do, a cell was split. */
   private void compareLengths(CsvRows.Row row) {
-    if (row.cells().stream().allMatch(cell -> cell.text().isBlank())
-        || isHeader(row)) {
+    if (row.cells().stream().allMatch(cell -> cell.text().isBlank()) || isHeader(row)) {
       return;
     } else if (row.cells().stream().skip(header.names().size()).anyMatch(TypedCells::isFilled)) {
       throw tooManyCells(row);
@@ -100,7 +99,10 @@ final class TypedCells implements CsvCells {
     String text = cell.text();
     if (!cell.isQuoted() && !text.isEmpty() && text.equals(nullWord)) {
       return null;
-    } else if (nullWord == null && !isExport && !isNamed && NullWords.isInDoubt(header, isText, cell)) {
+    } else if (nullWord == null
+        && !isExport
+        && !isNamed
+        && NullWords.isInDoubt(header, isText, cell)) {
       throw CsvCells.twoReadings(NullWords.readings(text));
     }
     // As in '--verbose': a pair of apostrophes that a person has typed.

@@ -98,7 +98,8 @@ final class ConvertedCells {
       boolean isSuspect =
           column.isWhole()
               ? ROUNDED.matcher(text).matches()
-              : column.isRetypable() && (RetypedText.isValue(text) || !ungarbled(text).equals(text));
+              : column.isRetypable()
+                  && (RetypedText.isValue(text) || !ungarbled(text).equals(text));
       if (isSuspect && cell.confirmation() != null && mayDiffer.test(column)) {
         row.refuse(
             column,

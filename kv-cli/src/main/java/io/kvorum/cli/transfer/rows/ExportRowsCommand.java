@@ -81,7 +81,8 @@ public final class ExportRowsCommand implements Callable<Integer> {
 
   @Option(
       names = "--refresh",
-      description = "with --all: the load replaces the rows of tables that an earlier load has created")
+      description =
+          "with --all: the load replaces the rows of tables that an earlier load has created")
   private boolean refreshes;
 
   @Option(names = "--json", description = "print the result as JSON")
@@ -147,7 +148,8 @@ public final class ExportRowsCommand implements Callable<Integer> {
                       export,
                       to == null
                           ? RowOutput.of(layout, table.description(), export.extraColumns(), out)
-                          : new PostgresOutput(table.description(), export.extraColumns(), Target.text(out))));
+                          : new PostgresOutput(
+                              table.description(), export.extraColumns(), Target.text(out))));
       summarize(new JsonObject().with("rows", rows), Shown.count(rows, "row"));
     }
   }

@@ -3,11 +3,6 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.cli.transfer.format.Origin;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.HashSet;
-import java.util.Set;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AuditedRun;
@@ -22,14 +17,19 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.Origin;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.cli.transfer.format.SourceOptions;
 import io.kvorum.cli.transfer.rows.RowDrafts.Fate;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -85,7 +85,9 @@ public final class ImportRowsCommand implements Callable<Integer> {
   private int load(RunningMember to, Rows table) {
     TableOptions.checkOpen(table);
     try (Source source = input.open(file)) {
-      if (source.database() != null && source.from() != Origin.OTHER && options.decimal == NumberText.Mark.COMMA) {
+      if (source.database() != null
+          && source.from() != Origin.OTHER
+          && options.decimal == NumberText.Mark.COMMA) {
         throw new InvalidInputException(
             "--decimal comma cannot be used with --from "
                 + source.from()

@@ -3,14 +3,14 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.LinkedHashMap;
-import java.util.SequencedMap;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.records.internal.Description;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -40,7 +40,8 @@ final class KeyColumns {
     longNames =
         flatRow().stream()
             .map(this::nameOf)
-            .filter(name -> !PostgresNames.cut(PostgresNames.of(name)).equals(PostgresNames.of(name)))
+            .filter(
+                name -> !PostgresNames.cut(PostgresNames.of(name)).equals(PostgresNames.of(name)))
             .toList();
   }
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import io.kvorum.api.CodecException;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.lock.LockKeys;
-import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.internal.tools.PrefixSize;
+import io.kvorum.raft.internal.tools.Wording;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Jobs;
 import io.kvorum.records.internal.tools.Schemas;
@@ -41,7 +41,8 @@ final class LeftOut {
           ("maps, counters and other keys are left out, now " + size(sum(others)) + ": ")
               + others.stream()
                   .limit(MAX_PREFIXES)
-                  .map(each -> Shown.bytes(each.prefix()) + (each.isKey() ? "" : "* (" + size(each) + ")"))
+                  .map(each ->
+                      Shown.bytes(each.prefix()) + (each.isKey() ? "" : "* (" + size(each) + ")"))
                   .collect(Collectors.joining(", "))
               + (others.size() > MAX_PREFIXES ? " and more, which kv sizes lists" : ""));
     }
@@ -77,7 +78,7 @@ final class LeftOut {
   private static String size(Jobs queue) {
     try {
       return Shown.count(queue.size(), "job");
-    } catch (CodecException damaged) {
+    } catch (InvalidArgumentException damaged) {
       return "a damaged count of its jobs";
     }
   }

@@ -5,8 +5,6 @@ import static io.kvorum.cli.transfer.rows.PostgresNames.quoted;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Target;
 import io.kvorum.records.internal.Description;
@@ -20,6 +18,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Lays tables out as scripts for psql. {@link #SCRIPT} creates the tables, includes a file with the
@@ -93,13 +93,18 @@ final class PostgresFolder {
         refreshes
             ? REFRESH_SETTINGS
                 + each(Table::createOrAdapt)
-                + tables.stream().map(table -> "ONLY " + table.name).collect(joining(", ", "TRUNCATE ", ";\n"))
+                + tables.stream()
+                    .map(table -> "ONLY " + table.name)
+                    .collect(joining(", ", "TRUNCATE ", ";\n"))
             : each(Table::create);
     return ("-- Tables of Kvorum at commit timestamp " + timestamp + ". Run with psql -f.\n")
         + (PREAMBLE + "BEGIN;\nSELECT current_schema() AS schema \\gset\n\n")
         + preparation
         + each(table -> "\\ir " + table.file + "\n")
-        + each(table -> refreshes ? "\\if :" + table.isNew + "\n" + table.addKey() + "\\endif\n" : table.addKey())
+        + each(table ->
+            refreshes
+                ? "\\if :" + table.isNew + "\n" + table.addKey() + "\\endif\n"
+                : table.addKey())
         + "COMMIT;\n";
   }
 
@@ -238,7 +243,9 @@ final class PostgresFolder {
       return ("SELECT count(*) > 0 AS has_key, min(conname) AS key FROM pg_constraint\n")
           + ("  WHERE contype = 'p' AND conrelid = " + id + "::regclass \\gset\n")
           + ("\\if :has_key\nALTER TABLE " + name + " DROP CONSTRAINT :\"key\"")
-          + key.values().stream().map(part -> ", ALTER " + quoted(part) + " DROP NOT NULL").collect(joining())
+          + key.values().stream()
+              .map(part -> ", ALTER " + quoted(part) + " DROP NOT NULL")
+              .collect(joining())
           + (";\n" + addKey() + "\\endif\n");
     }
   }

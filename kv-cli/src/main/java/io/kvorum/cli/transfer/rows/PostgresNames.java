@@ -3,10 +3,10 @@ package io.kvorum.cli.transfer.rows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kvorum.cli.text.Shown;
 import io.kvorum.api.KvException;
-import java.nio.CharBuffer;
+import io.kvorum.cli.text.Shown;
 import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import java.util.SequencedMap;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Place;
-import io.kvorum.cli.transfer.format.Target;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SequencedMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import io.kvorum.records.internal.Description;
-import java.util.LinkedHashMap;
-import java.util.regex.Pattern;
 import io.kvorum.cli.transfer.format.Column;
+import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.Json;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -22,12 +20,14 @@ import java.time.format.SignStyle;
 import java.time.temporal.ChronoField;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**

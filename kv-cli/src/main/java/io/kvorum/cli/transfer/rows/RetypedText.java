@@ -38,7 +38,8 @@ final class RetypedText {
 
   /** How a spreadsheet saves a date: with a year, or with the name of its month. */
   private static final Pattern DATE =
-      Pattern.compile("(\\d{4}[-./] ?\\d\\d?[-./] ?\\d|\\d\\d?[-./] ?\\d\\d?[-./] ?\\d\\d|[^:]*\\p{L}{3}).*");
+      Pattern.compile(
+          "(\\d{4}[-./] ?\\d\\d?[-./] ?\\d|\\d\\d?[-./] ?\\d\\d?[-./] ?\\d\\d|[^:]*\\p{L}{3}).*");
 
   private static final Pattern TIME = Pattern.compile("(?i)\\d:\\d|[AP]M$");
   private static final Pattern PART_OF_SECOND = Pattern.compile(":\\d\\d?[.,]\\d");
@@ -78,7 +79,8 @@ final class RetypedText {
       for (BigDecimal shown : numbers(saved)) {
         if (ConvertedCells.kept(old).anyMatch(each -> each.compareTo(shown) == 0)
             || ConvertedCells.isShownAs(old, shown, NumberText.isScientific(saved))
-            || (hasFixedDecimals && old.setScale(shown.scale(), RoundingMode.HALF_UP).equals(shown))) {
+            || (hasFixedDecimals
+                && old.setScale(shown.scale(), RoundingMode.HALF_UP).equals(shown))) {
           return true;
         }
       }
@@ -97,9 +99,11 @@ final class RetypedText {
       return List.of(fraction.group(1).isEmpty() ? sum : sum.negate());
     }
     String bare =
-        text.replaceAll("[%'\\h\\p{Sc}]|^\\+|[.,]$", "").replaceFirst("^\\((.*)\\)$|^(.*)-$", "-$1$2");
+        text.replaceAll("[%'\\h\\p{Sc}]|^\\+|[.,]$", "")
+            .replaceFirst("^\\((.*)\\)$|^(.*)-$", "-$1$2");
     return Stream.of(
-            bare.replaceAll(",(?=\\d{3})", ""), bare.replaceAll("\\.(?=\\d{3})", "").replace(',', '.'))
+            bare.replaceAll(",(?=\\d{3})", ""),
+            bare.replaceAll("\\.(?=\\d{3})", "").replace(',', '.'))
         .flatMap(each -> Stream.ofNullable(ConvertedCells.number(each)))
         .map(number -> text.contains("%") ? number.movePointLeft(2) : number)
         .toList();
@@ -119,7 +123,8 @@ final class RetypedText {
     }
     List<Set<Integer>> old = parts(stored);
     List<Set<Integer>> added = parts(saved);
-    int needed = hasTime && stored.indexOf(':') < stored.lastIndexOf(':') ? old.size() - 1 : old.size();
+    int needed =
+        hasTime && stored.indexOf(':') < stored.lastIndexOf(':') ? old.size() - 1 : old.size();
     for (int i = 0; i < old.size(); i++) {
       if (!removeLike(added, old.get(i), hasTime) && i < needed) {
         return false;
@@ -129,8 +134,11 @@ final class RetypedText {
         part.contains(0)
             || (isDate && part.contains(1))
             || (saved.endsWith("AM") && part.contains(12)));
-    boolean lacksYear = isDate && old.size() - stored.chars().filter(each -> each == ':').count() == (hasTime ? 3 : 2);
-    return (hasTime || old.size() > 1) && (added.isEmpty() || (lacksYear && added.size() == 1 && !added.getFirst().isEmpty()));
+    boolean lacksYear =
+        isDate
+            && old.size() - stored.chars().filter(each -> each == ':').count() == (hasTime ? 3 : 2);
+    return (hasTime || old.size() > 1)
+        && (added.isEmpty() || (lacksYear && added.size() == 1 && !added.getFirst().isEmpty()));
   }
 
   /* A text in a spreadsheet's own layout stays as it is. */
@@ -139,10 +147,12 @@ final class RetypedText {
   }
 
   /* An equal part goes first, so that an hour of the other half of the day does not take its place. */
-  private static boolean removeLike(List<Set<Integer>> parts, Set<Integer> wanted, boolean hasTime) {
+  private static boolean removeLike(
+      List<Set<Integer>> parts, Set<Integer> wanted, boolean hasTime) {
     for (int modulus : hasTime ? List.of(100, 12) : List.of(100)) {
       for (Set<Integer> part : parts) {
-        if (part.stream().anyMatch(own -> wanted.stream().anyMatch(its -> (own - its) % modulus == 0))) {
+        if (part.stream()
+            .anyMatch(own -> wanted.stream().anyMatch(its -> (own - its) % modulus == 0))) {
           return parts.remove(part);
         }
       }
@@ -168,12 +178,14 @@ final class RetypedText {
 
     private static Map<String, Set<Integer>> byName() {
       Map<String, Set<Integer>> all = new HashMap<>(Map.of("mrz", Set.of(3))); // Excel's German
-      for (String language : "en de fr es pt it nl da nb sv fi pl cs hu ro tr el ru uk".split(" ", -1)) {
+      for (String language :
+          "en de fr es pt it nl da nb sv fi pl cs hu ro tr el ru uk".split(" ", -1)) {
         for (Month month : Month.values()) {
           for (TextStyle style : List.of(TextStyle.SHORT, TextStyle.FULL_STANDALONE)) {
             String name = month.getDisplayName(style, Locale.of(language)).toLowerCase(Locale.ROOT);
             for (int end = 3; end <= name.length(); end++) {
-              all.computeIfAbsent(name.substring(0, end), _ -> new HashSet<>()).add(month.getValue());
+              all.computeIfAbsent(name.substring(0, end), _ -> new HashSet<>())
+                  .add(month.getValue());
             }
           }
         }

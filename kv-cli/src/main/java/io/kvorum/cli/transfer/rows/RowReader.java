@@ -4,9 +4,6 @@ package io.kvorum.cli.transfer.rows;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import java.util.regex.Pattern;
-import io.kvorum.cli.transfer.format.NullWords;
-import java.util.Optional;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.kvorum.cli.entries.InvalidInputException;
@@ -20,6 +17,7 @@ import io.kvorum.cli.transfer.format.CsvHeader;
 import io.kvorum.cli.transfer.format.CsvRows;
 import io.kvorum.cli.transfer.format.JsonLines;
 import io.kvorum.cli.transfer.format.Notices;
+import io.kvorum.cli.transfer.format.NullWords;
 import io.kvorum.cli.transfer.format.Origin;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.cli.transfer.format.Reading;
@@ -36,14 +34,15 @@ import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -178,8 +177,13 @@ final class RowReader implements Source.Content {
 
   private void readTyped(CsvHeader.Line header, CsvCells cells) throws IOException {
     char separator = header.separator();
-    CellValues values = values(header.isMarked() || source.from() == Origin.KVORUM || (baseAt >= 0 && separator != ';'));
-    boolean mayBeEmptyText = separator == '\t' || !requireNonNullElse(source.nullWord(), "").isEmpty();
+    CellValues values =
+        values(
+            header.isMarked()
+                || source.from() == Origin.KVORUM
+                || (baseAt >= 0 && separator != ';'));
+    boolean mayBeEmptyText =
+        separator == '\t' || !requireNonNullElse(source.nullWord(), "").isEmpty();
     int needed = Collections.max(columns.keySet()) + 1;
     for (CsvRows.Row line = cells.next(); line != null; line = cells.next()) {
       int count = line.cells().size();
@@ -204,7 +208,8 @@ final class RowReader implements Source.Content {
             String confirmation = isGuarded ? null : confirmation(cell, separator);
             row.cells.put(column, new InputRow.Cell(text, cell.isQuoted(), confirmation));
             String value = values.ofText(column, text);
-            if (text.isEmpty() && (cell.isQuoted() ? column.isVerbatim() : column.isText() && mayBeEmptyText)) {
+            if (text.isEmpty()
+                && (cell.isQuoted() ? column.isVerbatim() : column.isText() && mayBeEmptyText)) {
               cells.checkOrigin("null or the empty text");
             } else if (column.isText() && value != null && !value.equals(text)) {
               cells.checkOrigin("a text with quotes, or a string of JSON");
@@ -234,7 +239,8 @@ final class RowReader implements Source.Content {
           boolean isText =
               column.isText()
                   || (NullWords.isUsual(cell.text())
-                      && column.field().constants().stream().anyMatch(cell.text()::equalsIgnoreCase));
+                      && column.field().constants().stream()
+                          .anyMatch(cell.text()::equalsIgnoreCase));
           String text = cells.text(row.place, isText, cell);
           set(row, column, text, () -> values.read(column, cell, text));
         } else if (i == baseAt || i == expiryAt) {
@@ -469,13 +475,14 @@ final class RowReader implements Source.Content {
         throw place.refused("the name of a field " + Place.UNDECODED);
       } else if (!name.isBlank()) {
         if (!options.ignoresUnknown && unknownColumn == null) {
-          unknownColumn = place.refused(
-              Shown.sentence(
-                  "there is no field "
-                      + Place.quoted(name)
-                      + "; "
-                      + fieldList()
-                      + ". Correct the name, or add --ignore-unknown"));
+          unknownColumn =
+              place.refused(
+                  Shown.sentence(
+                      "there is no field "
+                          + Place.quoted(name)
+                          + "; "
+                          + fieldList()
+                          + ". Correct the name, or add --ignore-unknown"));
         }
         notices.drop(name);
       }

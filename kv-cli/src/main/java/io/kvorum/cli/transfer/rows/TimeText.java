@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
-import java.time.temporal.Temporal;
-import java.time.OffsetDateTime;
-import java.time.Instant;
-import java.util.Optional;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.time.temporal.ChronoField;
+import java.time.temporal.Temporal;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -142,7 +142,8 @@ final class TimeText {
           case "LocalDate" -> isLast ? LocalDate.MAX : LocalDate.MIN;
           case "LocalDateTime" -> isLast ? LocalDateTime.MAX : LocalDateTime.MIN;
           case "Instant" -> isLast ? Instant.MAX : Instant.MIN;
-          case "OffsetDateTime", "ZonedDateTime" -> isLast ? OffsetDateTime.MAX : OffsetDateTime.MIN;
+          case "OffsetDateTime", "ZonedDateTime" ->
+              isLast ? OffsetDateTime.MAX : OffsetDateTime.MIN;
           default -> null;
         };
     return Optional.ofNullable(end).map(Temporal::toString);

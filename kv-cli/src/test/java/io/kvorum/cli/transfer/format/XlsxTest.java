@@ -199,7 +199,9 @@ class XlsxTest {
     refused(workbook(HEADER + row("a", "x".repeat(40_001))), "line 2: the value has 40001 bytes");
     refused(workbook(HEADER + row("a", "_xD800_")), "line 2: the value cannot be used");
     refused(workbook(row("a", "1")), "no line names the columns");
-    refused(workbook(HEADER, row("Notes"), HEADER), "the sheets s0 and s2 both have the columns key and value; add --sheet");
+    refused(
+        workbook(HEADER, row("Notes"), HEADER),
+        "the sheets s0 and s2 both have the columns key and value; add --sheet");
   }
 
   @Test

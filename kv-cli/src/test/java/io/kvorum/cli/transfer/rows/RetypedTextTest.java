@@ -96,7 +96,9 @@ final class RetypedTextTest {
   @Test
   void anyTwoTextsGetAnAnswer() {
     List<String> pieces =
-        List.of("0", "1", "12", "2030", "99999", "E", "E+999", ".", ",", "-", "/", ":", " ", "%", "(", ")", "Mar", "PM");
+        List.of(
+            "0", "1", "12", "2030", "99999", "E", "E+999", ".", ",", "-", "/", ":", " ", "%", "(",
+            ")", "Mar", "PM");
     Random random = new Random(1);
     for (int i = 0; i < 20_000; i++) {
       String stored = text(pieces, random);
