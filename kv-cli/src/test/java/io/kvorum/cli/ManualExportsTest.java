@@ -69,11 +69,8 @@ final class ManualExportsTest extends OneNodeFixture {
         follow(page, isFolder ? "--to postgres --all" : "--to postgres users", psql, dir);
         String convert = "alter table users alter plan type plan using lower(plan)::plan";
         assertThat(page("reference/formats.md")).contains(convert);
-        psql.query("\\c shop\n" + convert);
-        assertThat(
-                psql.query(
-                    "\\c shop\ntable original except select id, name, plan from users", "-At"))
-            .isEmptyFile();
+        psql.query("\\c shop\n" + convert + (isFolder ? "; alter table users drop expire_at" : ""));
+        assertThat(psql.query("\\c shop\ntable original except table users", "-At")).isEmptyFile();
         users.remove(1L);
       }
     }
