@@ -289,7 +289,8 @@ final class PostgresFolderTest extends OneNodeFixture {
     assertThat(select(both)).containsExactly("old", "mine");
 
     psql.query(
-        "alter table b drop constraint picky; alter table a add foreign key (id) references b deferrable");
+        "alter table b drop constraint picky;"
+            + "alter table a add foreign key (id) references b deferrable");
     load();
     assertThat(select(both)).containsExactly("new", "new");
   }

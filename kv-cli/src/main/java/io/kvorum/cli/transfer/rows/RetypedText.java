@@ -42,7 +42,7 @@ final class RetypedText {
           "(\\d{4}[-./] ?\\d\\d?[-./] ?\\d|\\d\\d?[-./] ?\\d\\d?[-./] ?\\d\\d|[^:]*\\p{L}{3}).*");
 
   private static final Pattern TIME = Pattern.compile("(?i)\\d:\\d|[AP]M$");
-  private static final Pattern PART_OF_SECOND = Pattern.compile(":\\d\\d?[.,]\\d");
+  private static final Pattern PART_OF_SECOND = Pattern.compile("(\\d\\d?):\\d\\d?[.,]\\d");
   private static final Pattern PART = Pattern.compile("\\d{1,9}|\\p{L}{3,}");
 
   /** A time of day or a date, in a cell that has lost its format. */
@@ -118,13 +118,16 @@ final class RetypedText {
     boolean isDate = DATE.matcher(saved).matches();
     if (!isDate && !(hasTime && TIME.matcher(saved).find())) {
       return false;
-    } else if (PART_OF_SECOND.matcher(stored).find()) {
-      return isValue(saved); // rounding can change each part, and Excel saves only 30:15.5
     }
     List<Set<Integer>> old = parts(stored);
     List<Set<Integer>> added = parts(saved);
-    int needed =
-        hasTime && stored.indexOf(':') < stored.lastIndexOf(':') ? old.size() - 1 : old.size();
+    Matcher fine = PART_OF_SECOND.matcher(stored);
+    if (fine.find()) { // rounding can change each part, and Excel saves only 30:15.5
+      int minute = Integer.parseInt(fine.group(1));
+      return added.contains(Set.of(minute)) || added.contains(Set.of((minute + 1) % 60));
+    }
+    long colons = stored.chars().filter(each -> each == ':').count();
+    int needed = colons > 1 ? old.size() - 1 : old.size();
     for (int i = 0; i < old.size(); i++) {
       if (!removeLike(added, old.get(i), hasTime) && i < needed) {
         return false;
@@ -134,9 +137,8 @@ final class RetypedText {
         part.contains(0)
             || (isDate && part.contains(1))
             || (saved.endsWith("AM") && part.contains(12)));
-    boolean lacksYear =
-        isDate
-            && old.size() - stored.chars().filter(each -> each == ':').count() == (hasTime ? 3 : 2);
+    long partsOfDate = old.size() - (hasTime ? colons + 1 : 0);
+    boolean lacksYear = isDate && partsOfDate == 2;
     return (hasTime || old.size() > 1)
         && (added.isEmpty() || (lacksYear && added.size() == 1 && !added.getFirst().isEmpty()));
   }
@@ -146,11 +148,11 @@ final class RetypedText {
     return text.replaceAll("\\d", "0");
   }
 
-  /* An equal part goes first, so that an hour of the other half of the day does not take its place. */
+  /* An equal part goes before an hour of the other half of the day. */
   private static boolean removeLike(
       List<Set<Integer>> parts, Set<Integer> wanted, boolean hasTime) {
     for (int modulus : hasTime ? List.of(100, 12) : List.of(100)) {
-      for (Set<Integer> part : parts) {
+      for (Set<Integer> part : List.copyOf(parts)) {
         if (part.stream()
             .anyMatch(own -> wanted.stream().anyMatch(its -> (own - its) % modulus == 0))) {
           return parts.remove(part);
