@@ -172,6 +172,7 @@
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline-reader</artifactId><version>${jline.version}</version></dependency>
+      <dependency><groupId>org.jline</groupId><artifactId>jline-terminal</artifactId><version>${jline.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId><version>${commons-csv.version}</version></dependency>
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-remote-driver</artifactId><version>${selenium.version}</version></dependency>
       <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>${commons-io.version}</version></dependency>
@@ -281,6 +282,8 @@
               <rules>
                 <requireJavaVersion><version>[25,)</version></requireJavaVersion>
                 <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
+                <!-- Maven would give a library an older jar than it was built with. -->
+                <requireUpperBoundDeps/>
                 <bannedDependencies>
                   <excludes>
                     <exclude>net.jqwik:*:[1.10,)</exclude>

@@ -46,6 +46,26 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tools</id>
+            <configuration>
+              <rules>
+                <!-- jetcd mixes two lines of Netty, and is measured as its users get it. -->
+                <requireUpperBoundDeps>
+                  <excludes>
+                    <exclude>io.netty:netty-codec-http2</exclude>
+                    <exclude>io.netty:netty-handler-proxy</exclude>
+                    <exclude>io.netty:netty-transport-native-unix-common</exclude>
+                  </excludes>
+                </requireUpperBoundDeps>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
