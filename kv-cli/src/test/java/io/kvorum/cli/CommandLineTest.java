@@ -45,6 +45,8 @@ final class CommandLineTest {
         "put k -V                  | must come after --",
         "put k -h                  | must come after --",
         "delete k -hello           | must come after --",
+        "get k --at=127.0.0.1:1 --timeout=0    | --timeout is 0",
+        "get k --at=127.0.0.1:1 --timeout=3001 | --timeout is 3001",
         "demo --file               | --file",
         "demo --file no/such/file  | there is no file no/such/file",
       })
@@ -92,6 +94,18 @@ final class CommandLineTest {
     assertThat(run.code()).isZero();
     assertThat(run.out()).contains("--sync-mode", "--replicas", "--file", "--dir");
     assertThat(Run.of("--help").out()).contains("demo").doesNotContain("Runs one replica");
+  }
+
+  @Test
+  void every_command_that_connects_has_a_timeout() {
+    assertHasTimeout(Kv.commandLine());
+  }
+
+  private static void assertHasTimeout(CommandLine command) {
+    if (command.getCommandSpec().findOption("--tls-cert") != null) {
+      assertThat(command.getCommandSpec().optionsMap()).containsKey("--timeout");
+    }
+    command.getSubcommands().values().forEach(CommandLineTest::assertHasTimeout);
   }
 
   /** Picocli breaks lines where the terminal ends, so the text has none within a sentence. */

@@ -13,6 +13,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
@@ -262,6 +263,7 @@ final class ConsoleBrowserTest {
             new WebConsole(
                 List.of(cluster.address(cluster.awaitLeader().id())),
                 Connector.PLAIN,
+                TimeoutOption.DEFAULT,
                 Advice.at(List.of(cluster.address("n3"))),
                 0,
                 false)) {
@@ -323,9 +325,81 @@ final class ConsoleBrowserTest {
     }
   }
 
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs signals")
+  void aLearnerADrainedNodeAndLocksThatAreHeldThroughNodes() throws Exception {
+    Hosts hosts = Hosts.loopback(4);
+    List<String> at = List.copyOf(hosts.addresses().values());
+    String seeds = String.join(",", at.subList(0, 3));
+    try (Browser page = new Browser(folder, false);
+        ProcessCluster cluster =
+            ProcessCluster.start(
+                folder.resolve("nodes"),
+                hosts,
+                3,
+                LockingReplica.class.getName(),
+                List.of("election=4000-8000", "replicas=3", "seeds=" + seeds));
+        KvorumClient client =
+            KvorumClient.builder().seeds(seeds).requestTimeout(PATIENCE).start()) {
+      cluster.awaitLeader();
+      fill(client.kv());
+      page.open(serve("console", "--at", at.get(1))).sees("#problems code", "--at " + at.get(1));
+      cluster.join("n4");
+      page.sees("#nodes .tiles > :nth-child(4)", "n4", "votes in none")
+          .sees("#nodes tbody", "learner lag 0");
+
+      String ofN2 = cluster.process("n2").ask("LOCK import", PATIENCE);
+      String ofN4 = cluster.process("n4").ask("LOCK report", PATIENCE);
+      String ofLeader = cluster.process("n1").ask("LEAD billing", PATIENCE);
+      cluster.pause("n4");
+      IntStream.range(0, 100).forEach(i -> client.kv().put(new byte[] {1}, new byte[] {1}));
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() ->
+              assertThat(String.join(" ", page.texts("#nodes td, #nodes figcaption")))
+                  .containsPattern("silent learner lag \\d{3} .*in entries\\d{3}"));
+      String[] holders = {"candidate-7 " + ofLeader, "n2 " + ofN2, "n4 " + ofN4};
+      page.sees("#locks", holders).screenshot("frozen-learner");
+      page.press("Cluster").submit("prefix", "").sees("#locks", holders).screenshot("node-locks");
+      cluster.resume("n4");
+
+      cluster.kill("n2");
+      page.press("Cluster").sees("#nodes", "no answer");
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() ->
+              assertThat(page.texts("#problems code"))
+                  .isNotEmpty()
+                  .noneMatch(text -> text.contains(at.get(1))));
+      String command = page.texts("#problems code").getFirst();
+      assertThat(Run.of(command.substring("kv ".length()).split(" ", -1)).code())
+          .as(command)
+          .isZero();
+      cluster.restart("n2");
+      String restarted = cluster.process("n2").ask("LOCK later", PATIENCE);
+      assertThat(restarted).isNotEqualTo(ofN2);
+      page.reload().sees("#locks", holders).sees("#locks", "n2 " + restarted);
+
+      assertThat(Run.of("drain", "n3", "--at", at.get(0), "--timeout=300").err()).isEmpty();
+      page.sees("#nodes .tiles > :nth-child(3)", "n3", "drained, votes in none", "ready")
+          .sees("#nodes .tiles > :nth-child(3) h3", "drained")
+          .sees("#nodes .tiles > :nth-child(4)", "votes in (first)")
+          .screenshot("drained-node");
+      assertThat(page.texts("#nodes h3 a"))
+          .isEqualTo(
+              Run.of("status", "--at", at.get(0))
+                  .out()
+                  .lines()
+                  .filter(line -> line.startsWith("node."))
+                  .map(line -> line.substring("node.".length(), line.indexOf(':')))
+                  .toList());
+    }
+  }
+
   private static WebConsole consoleOf(LocalCluster cluster) {
     List<String> nodes = List.of(cluster.address(cluster.awaitLeader().id()));
-    return new WebConsole(nodes, Connector.PLAIN, Advice.at(nodes), 0, false);
+    return new WebConsole(
+        nodes, Connector.PLAIN, TimeoutOption.DEFAULT, Advice.at(nodes), 0, false);
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.internal.tools.Connector;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -49,7 +51,13 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
   void openBrowser(@TempDir Path folder) throws IOException {
     page = new Browser(folder, false);
     console =
-        new WebConsole(List.of(address), Connector.PLAIN, Advice.at(List.of(address)), 0, true);
+        new WebConsole(
+            List.of(address),
+            Connector.PLAIN,
+            TimeoutOption.DEFAULT,
+            Advice.at(List.of(address)),
+            0,
+            true);
   }
 
   @AfterAll
@@ -254,6 +262,13 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
             .mapToObj(i -> queue.in(tx).enqueue(new Note("", ""), Duration.ofMinutes(30)))
             .toList());
     open("queue?queue=hooks").sees("#states [aria-current]", "Failing 25").sees("#jobs", "451");
+    List<String> ids = new ArrayList<>(page.texts("#jobs td a"));
+    assertThat(ids).hasSize(20);
+    page.press("Next page").sees("#jobs", "First page");
+    ids.addAll(page.texts("#jobs td a"));
+    assertThat(ids).hasSize(25).doesNotHaveDuplicates();
+    assertThat(page.text("#jobs")).doesNotContain("Next page", "may be more");
+    page.press("First page").sees("#jobs", "Next page");
     page.submit("id", "j100").press("Retry").press("Yes").sees("#outcome", "Retried the job j100");
     assertThat(queue.find("j100").orElseThrow().state()).isEqualTo(JobState.WAITING);
 
@@ -261,6 +276,48 @@ final class ConsoleListsBrowserTest extends OneNodeFixture {
     page.sees("#outcome", "Retried 25 jobs").sees("#states", "Waiting 25", "Delayed 1,000");
     try (Workers workers = queue.work(4, job -> job.giveUp("410 Gone"))) {
       page.press("Dead").sees("#states", "Failing 0", "Dead 25").sees("#jobs", "410 Gone");
+    }
+  }
+
+  @Test
+  void aPhoneShowsDeadLettersAndTheResultOfARetry() throws IOException {
+    WorkQueue<Note> queue = deadJobs("phone", 30);
+    open("queues?prefix=phone").sees("#queues td .badge", "dead letters").screenshot("dead-badge");
+    try {
+      page.resize(Browser.NARROW).showsWhole("#queues td .badge");
+      page.press("phone").sees("#jobs", "j129").press("Retry these 30");
+      page.run("scrollTo(0, 1500)");
+      assertThat(page.run("return scrollY")).isEqualTo(1500L);
+      page.press("Yes").sees("#outcome", "Retried 30 jobs");
+      String isInView =
+          """
+          const { top, bottom } = document.getElementById("outcome").getBoundingClientRect();
+          return top >= 0 && bottom <= innerHeight + 1;
+          """;
+      assertThat(page.run(isInView)).isEqualTo(true);
+    } finally {
+      page.resize(Browser.WIDE);
+    }
+    assertThat(queue.statistics().deadLetters()).isZero();
+  }
+
+  @Test
+  void thePageLooksAgainSoonAfterAChange() {
+    WorkQueue<Note> queue = deadJobs("again", 1);
+    open("job?queue=again&id=j100").reload().sees("#job", "dead").has("#health .warn");
+    // Only short pauses end from now on.
+    page.run(
+        """
+        const plain = setTimeout;
+        setTimeout = (action, millis) => (millis < 25000 ? plain(action, millis) : 0);
+        """);
+    try {
+      page.press("Retry").press("Yes").sees("#outcome", "j100").lacks(".problem");
+      try (Workers workers = queue.work(1, job -> deliver())) {
+        page.sees("#problems", "dead letter");
+      }
+    } finally {
+      page.reload();
     }
   }
 

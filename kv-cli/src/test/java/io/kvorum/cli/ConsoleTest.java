@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.console.WebConsole;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.tools.Connector;
 import io.kvorum.records.Table;
@@ -45,7 +46,8 @@ final class ConsoleTest {
 
   private static WebConsole open(boolean allowsChanges) {
     List<String> nodes = List.of(group.cluster().address("n1"));
-    return new WebConsole(nodes, Connector.PLAIN, Advice.at(nodes), 0, allowsChanges);
+    return new WebConsole(
+        nodes, Connector.PLAIN, TimeoutOption.DEFAULT, Advice.at(nodes), 0, allowsChanges);
   }
 
   /** The whole response. A @ in the request line stands for the token. */

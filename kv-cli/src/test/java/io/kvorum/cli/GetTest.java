@@ -11,7 +11,7 @@ class GetTest {
   @Test
   void aMemberThatIsDownIsNoAbsentKey() {
     Run run = Run.of("get", "k", "--at=127.0.0.1:" + FreePorts.choose(1).get(0));
-    assertThat(run.err()).contains("does not answer");
+    assertThat(run.err()).contains("does not answer").doesNotContain("--timeout");
     assertThat(run.code()).isEqualTo(2);
   }
 }

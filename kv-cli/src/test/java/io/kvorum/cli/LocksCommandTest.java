@@ -7,15 +7,21 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.internal.ProcessName;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +31,59 @@ final class LocksCommandTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+  private static final String PROCESS = ProcessName.own().label();
+
   @TempDir Path folder;
+
+  private static List<String> processes(String... options) {
+    Run run =
+        Run.of(
+            Stream.concat(Stream.of("locks", "list", "--process"), Stream.of(options))
+                .toArray(String[]::new));
+    return run.out().lines().map(line -> line.replaceAll("\t(holds|waits)[^\t]*", "")).toList();
+  }
+
+  @Test
+  void eachClaimHasItsProcess() {
+    try (KvNode node = KvNode.open(folder);
+        Lease lease = Lease.open(node.kv().withTimeout(PATIENCE), Lease.LONGEST);
+        HeldLock leader = lease.lead("chief", "ann", PATIENCE)) {
+      ReplicatedKv kv = node.kv().withTimeout(PATIENCE);
+      String at = "--at=" + node.members().values().iterator().next().address();
+      try (Lease byTransactions = Lease.open(kv.guardedBy(leader), Lease.LONGEST)) {
+        var _ = byTransactions.lock("job", PATIENCE);
+        var _ = byTransactions.lockAsync("job", PATIENCE);
+        var _ = lease.lockAsync("chief", PATIENCE);
+        await().atMost(PATIENCE).until(() -> kv.scan(LockKeys.TICKETS, 9).size() == 2);
+
+        assertThat(processes(at))
+            .containsExactly(
+                "chief\tann\t" + PROCESS,
+                "chief\tn1\t" + PROCESS,
+                "job\tn1\t" + PROCESS,
+                "job\tn1\t" + PROCESS);
+        assertThat(lease.leader("chief")).contains("ann");
+      }
+      assertThat(kv.scan(LockKeys.ALL, 9)).noneMatch(left -> LockKeys.claimOfOrigin(left.key()) != null);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void theProcessIsFoundInTheGroupOfTheLocks() {
+    try (KvNode node = KvNode.builder().dataDir(folder).requestTimeout(PATIENCE).start()) {
+      String address = node.members().values().iterator().next().address();
+      node.groups().add("a", "n1=" + address).awaitLeader(PATIENCE);
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(LockKeys.ALL, "a", PATIENCE);
+      try (Lease lease = Lease.open(node.kv(), Lease.LONGEST)) {
+        var _ = lease.lock("job", PATIENCE);
+        assertThat(processes("--at=" + address)).containsExactly("job\tn1\t" + PROCESS);
+        assertThat(processes("--at=" + address, "--group=a"))
+            .containsExactly("job\tn1\t" + PROCESS);
+      }
+    }
+  }
 
   @Test
   void listsHoldersAndWaitersAndForcesARelease() {
@@ -62,7 +120,9 @@ final class LocksCommandTest {
           .containsExactly(
               "{\"lock\":\"pool\",\"state\":\"holds\",\"permit\":1,\"held_since\":\""
                   + since
-                  + "\",\"holder\":\"n1\"}");
+                  + "\",\"holder\":\"n1\",\"process\":\""
+                  + PROCESS
+                  + "\"}");
       assertThatThrownBy(() -> kv.guardedBy(first).put(key, key))
           .isInstanceOf(LockLostException.class);
       assertThat(kv.guardedBy(second).put(key, key).timestamp()).isGreaterThan(second.token());

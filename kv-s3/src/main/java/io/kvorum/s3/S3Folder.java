@@ -54,7 +54,7 @@ import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
  *       backup uploads everything.
  *   <li><b>Commits</b> are written once, in at most one object for each {@link
  *       Builder#commitInterval} or 4 MiB.
- *   <li><b>Requests.</b> At one commit per second, a keeper makes about 1.25 requests per second.
+ *   <li><b>Requests.</b> At one commit per second, a keeper makes about 1.3 requests per second.
  *       Each busy additional group adds about one, and each standby node 0.5. Resuming reads only
  *       the last few objects, or those of an interrupted catch-up.
  *   <li><b>Temporary space.</b> A check, {@code kv backup} and the backup of a group on other nodes

@@ -18,6 +18,7 @@ import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.ThreadPool;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LeaseLog.Loss;
+import io.kvorum.api.internal.lock.LeaseOrigin;
 import io.kvorum.api.internal.lock.LeaseStep;
 import io.kvorum.api.internal.lock.StepResult;
 import io.kvorum.api.internal.time.HostTime;
@@ -69,6 +70,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
   // immutable after construction
   final ReplicatedKv kv;
   final Duration timeToLive;
+  final String origin;
   final Handovers handovers;
 
   /** The timeout of the store's calls. */
@@ -104,6 +106,7 @@ final class LeaseRenewer implements SkippedTime.Renewer {
     this.kv = kv;
     this.timeToLive = timeToLive;
     this.log = store.leaseLog();
+    this.origin = LeaseOrigin.of(log.owner());
     this.isGuarded = !kv.guards().isEmpty();
     this.timeout = store.callTimeout();
     this.skipped = log.skippedTime();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.lock.LeaseStep;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 
 /** Gives the seats of locks to claims within transactions. Each key has a time to live. */
-record LockTable(Duration timeToLive) {
+record LockTable(Duration timeToLive, String origin) {
 
   private static final Duration MEMORY = Duration.ofHours(1);
 
@@ -47,6 +49,9 @@ record LockTable(Duration timeToLive) {
     int number = take(tx, step);
     byte[] ticket = new Ticket(step.lock(), step.since(), step.entry()).encode();
     boolean hasTicket = step.since() != 0 && tx.get(ticket) != null;
+    if (number >= 0 || step.waits()) {
+      noteOrigin(tx, step.lock(), step.entry());
+    }
     if (number >= 0) {
       if (hasTicket) {
         tx.delete(ticket);
@@ -61,6 +66,10 @@ record LockTable(Duration timeToLive) {
         new Waiter(step.holder(), timeToLive.toMillis()).encode(),
         timeToLive);
     return StepResult.waiting(step.entry(), since);
+  }
+
+  private void noteOrigin(Transaction tx, String lock, UUID claim) {
+    tx.put(LockKeys.originKey(lock, claim), origin.getBytes(UTF_8), timeToLive);
   }
 
   /* The queue may have moved on since that timestamp. */
@@ -125,6 +134,7 @@ record LockTable(Duration timeToLive) {
       return StepResult.of(step.entry(), Kind.LOST);
     }
     tx.put(key.encode(), seat.encode(), timeToLive);
+    noteOrigin(tx, step.lock(), step.entry());
     return StepResult.held(step.entry(), step.seat(), 0);
   }
 
@@ -136,6 +146,10 @@ record LockTable(Duration timeToLive) {
     byte[] ticket = new Ticket(step.lock(), step.since(), step.entry()).encode();
     if (step.since() != 0 && tx.get(ticket) != null) {
       tx.delete(ticket);
+    }
+    byte[] noted = LockKeys.originKey(step.lock(), step.entry());
+    if (tx.get(noted) != null) {
+      tx.delete(noted);
     }
     SeatKey own = null;
     long queueFrom = 0;

@@ -93,7 +93,7 @@ final class LogChannel implements Channel {
 
   private LeaseBatch batch(List<LeaseStep> steps, boolean ends) {
     long millis = renewer.timeToLive.toMillis();
-    return new LeaseBatch(lease, ++sequence, acknowledged, millis, log.owner(), steps, ends);
+    return new LeaseBatch(lease, ++sequence, acknowledged, millis, renewer.origin, steps, ends);
   }
 
   private void send() {

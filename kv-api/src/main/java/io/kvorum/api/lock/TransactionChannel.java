@@ -63,7 +63,7 @@ final class TransactionChannel implements Channel {
     this.renewer = renewer;
     this.kv = kv;
     this.log = log;
-    this.table = new LockTable(renewer.timeToLive);
+    this.table = new LockTable(renewer.timeToLive, renewer.origin);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.kvorum.cli.backup;
 
 import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
@@ -41,6 +42,8 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption();
+
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
 
@@ -58,7 +61,8 @@ public final class BackupCommand implements Callable<Integer> {
 
   private int backUp(Path folder) {
     Terminal terminal = Terminal.of(spec);
-    try (RunningMember member = RunningMember.reach(at.addresses(), tls.connector(), null)) {
+    try (RunningMember member =
+        RunningMember.reach(at.addresses(), tls.connector(), timeout.value(), null)) {
       Backup backup = member.backup(folder, !withoutMajority);
       terminal.print(line(backup, json));
       if (withoutMajority) {

@@ -12,8 +12,9 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.lock.LockKeys.SeatKey;
+import io.kvorum.api.internal.lock.LockKeys.Ticket;
 import io.kvorum.api.internal.text.CommandText;
-import io.kvorum.cli.locks.LockClaim;
+import io.kvorum.cli.locks.LockClaims;
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.tools.Problems;
 import io.kvorum.records.internal.Description;
@@ -23,11 +24,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The problems, backups and locks of the cluster. */
-record ClusterViews(Connection connection, Advice advice) {
+record ClusterViews(Connection connection, Supplier<Advice> advice) {
   /** Bounds the reads of a page: a seat may be free. */
   private static final int MAX_SEATS = 2_000;
 
@@ -69,8 +70,9 @@ record ClusterViews(Connection connection, Advice advice) {
       problems.add(
           new Problem("Tables and queues could not be examined: " + e.getMessage(), false, null));
     }
+    Advice present = advice.get();
     return object()
-        .with("problems", Answers.list(problems, true, problem -> problem.describe(advice)))
+        .with("problems", Answers.list(problems, true, problem -> problem.describe(present)))
         .with("unsearched", doubt)
         .with("backups", found.diagnosis().facts());
   }
@@ -105,18 +107,20 @@ record ClusterViews(Connection connection, Advice advice) {
     String prefix = Codec.utf8().decode(query.prefix());
     String from = Codec.utf8().decode(requireNonNullElse(query.page().start(), new byte[0]));
     ReadOptions at = Snapshot.newest(connection.kv(), LockKeys.ALL).options();
-    List<LockClaim> claims = new ArrayList<>();
+    LockClaims claims = new LockClaims(prefix);
     String next = addHolders(from, prefix, at, claims);
     byte[] end = next == null ? LockKeys.TICKETS.end() : LockKeys.queue(next, 0).start();
     boolean isCut =
         addWaiters(KeyRange.of(LockKeys.queue(from, 0).start(), end), prefix, at, claims);
-    claims.sort(LockClaim.ORDER);
     return Answers.page(
-            new KvPage<>(claims, next == null ? null : Query.refOf(Codec.utf8().encode(next))),
+            new KvPage<>(
+                claims.withProcesses(connection.member()),
+                next == null ? null : Query.refOf(Codec.utf8().encode(next))),
             claim ->
                 object()
                     .with("lock", Literal.of(claim.lock(), Answers.FULL))
                     .with("holder", Literal.of(claim.holder(), Answers.BRIEF))
+                    .with("process", Answers.text(claim.process(), Answers.BRIEF))
                     .with("holds", claim.holds())
                     .with("since", claim.since() == 0 ? null : claim.time()))
         .with("isCut", isCut);
@@ -124,7 +128,7 @@ record ClusterViews(Connection connection, Advice advice) {
 
   /** Returns the first lock of the next page, if there is one. A page splits no semaphore. */
   private @Nullable String addHolders(
-      String from, String prefix, ReadOptions at, List<LockClaim> claims) {
+      String from, String prefix, ReadOptions at, LockClaims claims) {
     KeyRange seats = KeyRange.of(LockKeys.seats(from).start(), LockKeys.SEATS.end());
     try (MvccCursor cursor = connection.kv().openCursor(seats, at)) {
       String last = from;
@@ -134,28 +138,27 @@ record ClusterViews(Connection connection, Advice advice) {
         if (!lock.startsWith(prefix)) {
           break;
         } else if (!lock.equals(last)
-            && (claims.size() >= Answers.PAGE_ITEMS || keys >= MAX_SEATS)) {
+            && (claims.holders().size() >= Answers.PAGE_ITEMS || keys >= MAX_SEATS)) {
           return lock;
         }
         last = lock;
-        Optional.ofNullable(LockClaim.at(cursor, cursor.expireAt())).ifPresent(claims::add);
+        claims.visitAt(cursor, cursor.expireAt());
       }
       return null;
     }
   }
 
   /** Returns whether there are more. */
-  private boolean addWaiters(
-      KeyRange tickets, String prefix, ReadOptions at, List<LockClaim> claims) {
+  private boolean addWaiters(KeyRange tickets, String prefix, ReadOptions at, LockClaims claims) {
     try (MvccCursor cursor = connection.kv().openCursor(tickets, at)) {
       for (int keys = 0; cursor.next(); keys++) {
-        LockClaim waiter = LockClaim.at(cursor, cursor.expireAt());
+        Ticket waiter = Ticket.decode(cursor.key());
         if (waiter != null && !waiter.lock().startsWith(prefix)) {
           break;
         } else if (keys == MAX_WAITERS) {
           return true;
         }
-        Optional.ofNullable(waiter).ifPresent(claims::add);
+        claims.visitAt(cursor, cursor.expireAt());
       }
       return false;
     }

@@ -10,6 +10,7 @@ import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.Schemas;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 
@@ -18,10 +19,10 @@ record Connection(RunningMember member, AdminClient admin) implements AutoClosea
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
   private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(45);
 
-  static Connection open(List<String> addresses, Connector connector) {
+  static Connection open(List<String> addresses, Connector connector, Duration timeout) {
     return new Connection(
-        RunningMember.reach(addresses, connector, null),
-        connector.admin(addresses, ADMIN_TIMEOUT, null));
+        RunningMember.reach(addresses, connector, timeout, null),
+        connector.admin(addresses, Collections.max(List.of(timeout, ADMIN_TIMEOUT)), null));
   }
 
   /** Has both clients learn the members, so that they outlive the nodes that the user has named. */

@@ -2,6 +2,7 @@
 package io.kvorum.cli.console;
 
 import io.kvorum.cli.data.AddressOption;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
@@ -25,6 +26,8 @@ public final class ConsoleCommand implements Callable<Integer> {
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption();
+
   @Option(names = "--port", paramLabel = "N", description = "of the page; default: a free one")
   private int port;
 
@@ -40,7 +43,13 @@ public final class ConsoleCommand implements Callable<Integer> {
     }
     Terminal terminal = Terminal.of(spec);
     try (WebConsole console =
-        new WebConsole(at.addresses(), tls.connector(), terminal.advice(), port, allowsChanges)) {
+        new WebConsole(
+            at.addresses(),
+            tls.connector(),
+            timeout.value(),
+            terminal.advice(),
+            port,
+            allowsChanges)) {
       terminal.print(console.address());
       terminal.out().flush();
       terminal.say("open this address in a browser; Ctrl-C ends the console");

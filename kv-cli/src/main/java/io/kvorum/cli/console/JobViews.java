@@ -7,8 +7,10 @@ import static io.kvorum.cli.console.Answers.WHOLE;
 import static io.kvorum.cli.console.Answers.object;
 import static io.kvorum.cli.console.Answers.text;
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvPage;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.ProcessName;
 import io.kvorum.cli.data.AuditedWrites;
@@ -36,7 +38,8 @@ record JobViews(Connection connection, boolean allowsChanges) {
   /** The characters of an error in a list. */
   private static final int ERROR = 400;
 
-  private static final int MAX_WORST = 20;
+  /** Each takes a read of its own. */
+  private static final int FAILING_PER_PAGE = 20;
 
   /** The most jobs that one action of the page changes. */
   private static final int MAX_CHANGED = 10_000;
@@ -97,16 +100,26 @@ record JobViews(Connection connection, boolean allowsChanges) {
   Object jobs(Query query) {
     Jobs jobs = open(query);
     if (query.required("state").equals(FAILING)) {
-      JobCounts counts = jobs.counts();
-      List<JobEntry> worst = jobs.failing().limit(MAX_WORST).toList();
-      boolean isComplete = counts.failing().isExact() && counts.failing().value() == worst.size();
-      return Answers.list(worst, isComplete, job -> describe(job, BRIEF));
+      return failing(jobs, Long.parseLong(requireNonNullElse(query.optional("page"), "0")));
     }
     JobState state = JobState.valueOf(query.required("state").toUpperCase(Locale.ROOT));
     return Answers.page(
         Answers.read(
             query, (token, limit) -> jobs.page(state, token, limit), job -> job.json().length()),
         job -> describe(job, BRIEF));
+  }
+
+  /* The order changes with each failure, so a page is named by its offset. */
+  private Object failing(Jobs jobs, long offset) {
+    List<JobEntry> found = jobs.failingAfter(offset).limit(FAILING_PER_PAGE + 1).toList();
+    boolean hasMore = found.size() > FAILING_PER_PAGE;
+    KvPage<JobEntry> page =
+        hasMore
+            ? new KvPage<>(
+                found.subList(0, FAILING_PER_PAGE), String.valueOf(offset + FAILING_PER_PAGE))
+            : new KvPage<>(found, null);
+    return Answers.page(page, job -> describe(job, BRIEF))
+        .with("isCut", !hasMore && !jobs.counts().failing().isExact());
   }
 
   @Nullable Object job(Query query) {

@@ -11,21 +11,35 @@ import io.kvorum.raft.internal.tools.Wording;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks each node directly for the reports of its replicas, so it needs no majority. Thread-safe.
+ * Takes the list of the nodes from the lines of {@code kv status}, and asks each node directly for
+ * the reports of its replicas. So it needs no majority. Thread-safe.
  */
 final class NodeSurvey {
   private static final int MAX_GROUPS = 32;
   private static final long ANSWER_SECONDS = 2;
-  private static final String MEMBER = "member.";
+
+  /** The node that lists the nodes waits two seconds for a silent one. */
+  private static final long LISTING_SECONDS = 4;
+
+  /** A node's line in {@code kv status}: its address, whether it is up, and its place. */
+  private record Listed(String address, String place) {
+    static Listed parse(String line) {
+      String[] parts = line.split(", ", 3);
+      return new Listed(parts[0], parts.length < 3 ? "" : parts[2]);
+    }
+  }
 
   /** The facts of a replica, or the reason why there are none. */
   private record Report(Map<String, String> facts, @Nullable String error) {
@@ -33,14 +47,12 @@ final class NodeSurvey {
       return Long.parseLong(facts.getOrDefault(name, "0"));
     }
 
-    Map<String, String> members() {
-      Map<String, String> members = new TreeMap<>();
-      facts.forEach((name, address) -> {
-        if (name.startsWith(MEMBER)) {
-          members.put(name.substring(MEMBER.length()), address);
-        }
-      });
-      return members;
+    Map<String, String> voters() {
+      return byId(facts, "member.");
+    }
+
+    boolean serves() {
+      return "none".equals(facts.get("failure"));
     }
   }
 
@@ -52,39 +64,93 @@ final class NodeSurvey {
    */
   private final Map<String, String> given = new TreeMap<>();
 
-  /** By id, the addresses of the nodes, as of the last survey. */
-  private volatile Map<String, String> nodes;
+  /** By id, as of the last survey. */
+  private volatile Map<String, Listed> nodes;
+
+  /** The address of the node that knew most in the last survey. */
+  private volatile String lister;
 
   NodeSurvey(AdminClient admin, List<String> addresses, Map<String, String> contact) {
     this.admin = admin;
     cluster = contact.getOrDefault("cluster", "");
-    nodes = new Report(contact, null).members();
+    Map<String, Listed> voters = new TreeMap<>();
+    new Report(contact, null).voters().forEach((id, line) -> voters.put(id, Listed.parse(line)));
+    nodes = voters;
     for (String address : addresses) {
       String id = report(address.strip(), null).join().facts().get("replica");
       if (id != null) {
         given.put(id, address.strip());
       }
     }
+    lister = given.getOrDefault(contact.getOrDefault("replica", ""), addresses.getFirst().strip());
+  }
+
+  /** The lines whose name is this prefix and an id. */
+  private static Map<String, String> byId(Map<String, String> lines, String prefix) {
+    Map<String, String> found = new TreeMap<>();
+    lines.forEach((name, text) -> {
+      if (name.startsWith(prefix)) {
+        found.put(name.substring(prefix.length()), text);
+      }
+    });
+    return found;
+  }
+
+  /** The address of a node that answers now, if there is one. The user's addresses come first. */
+  String answering() {
+    Map<String, CompletableFuture<Report>> calls = new LinkedHashMap<>();
+    Stream.concat(given.values().stream(), addresses(nodes).values().stream())
+        .forEach(address -> calls.computeIfAbsent(address, any -> report(address, null)));
+    return calls.entrySet().stream()
+        .filter(call -> call.getValue().join().serves())
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElse(lister);
+  }
+
+  private Map<String, String> addresses(Map<String, Listed> listed) {
+    Map<String, String> addresses = new TreeMap<>();
+    listed.forEach((id, node) -> addresses.put(id, given.getOrDefault(id, node.address())));
+    return addresses;
+  }
+
+  /** Stays as it was if the node does not answer. */
+  private CompletableFuture<Map<String, Listed>> list() {
+    return admin
+        .clusterStatus(lister)
+        .orTimeout(LISTING_SECONDS, TimeUnit.SECONDS)
+        .thenApply(lines -> {
+          Map<String, Listed> listed = new TreeMap<>();
+          byId(lines, "node.").forEach((id, line) -> listed.put(id, Listed.parse(line)));
+          return listed;
+        })
+        .exceptionally(silent -> nodes);
   }
 
   Object take() {
-    Map<String, String> asked = nodes;
+    Map<String, String> asked = addresses(nodes);
     long millis = System.currentTimeMillis();
+    CompletableFuture<Map<String, Listed>> listing = list();
     Map<String, Map<String, Report>> groups = collect(asked);
-    Map<String, Report> first = groups.getOrDefault(KvGroups.FIRST, Map.of());
-    Map<String, String> members = new TreeMap<>();
-    groups.values().forEach(group -> members.putAll(newest(group).members()));
-    if (!members.isEmpty()) {
-      nodes = members;
+    Map<String, Listed> listed = listing.join();
+    Map<String, String> addresses = addresses(listed);
+    if (!addresses.equals(asked)) {
+      groups = collect(addresses);
     }
+    nodes = listed;
+    Map<String, Report> first = groups.getOrDefault(KvGroups.FIRST, Map.of());
+    lister = addresses.getOrDefault(newest(first).facts().getOrDefault("replica", ""), lister);
     List<Object> shown = new ArrayList<>();
-    first.forEach((id, report) ->
-        shown.add(
-            object()
-                .with("id", id)
-                .with("address", asked.get(id))
-                .with("error", report.error())
-                .with("facts", report.facts())));
+    first.forEach((id, report) -> {
+      Listed node = requireNonNull(listed.get(id));
+      shown.add(
+          object()
+              .with("id", id)
+              .with("address", node.address())
+              .with("place", node.place())
+              .with("error", report.error())
+              .with("facts", report.facts()));
+    });
     String clock = newest(first).facts().get("clock");
     return object()
         .with("millis", millis)
@@ -104,9 +170,7 @@ final class NodeSurvey {
   }
 
   /** The reports by group and node. The groups beyond the limit have none. */
-  private Map<String, Map<String, Report>> collect(Map<String, String> asked) {
-    Map<String, String> addresses = new TreeMap<>(asked);
-    addresses.replaceAll(given::getOrDefault);
+  private Map<String, Map<String, Report>> collect(Map<String, String> addresses) {
     Map<String, Map<String, CompletableFuture<Report>>> calls = new TreeMap<>();
     Map<String, CompletableFuture<Set<String>>> hosted = new TreeMap<>();
     addresses.forEach((id, address) -> {
@@ -152,7 +216,9 @@ final class NodeSurvey {
   private static Report newest(Map<String, Report> group) {
     return group.values().stream()
         .filter(report -> report.error() == null)
-        .max(Comparator.comparingLong(report -> report.number("committed")))
+        .max(
+            Comparator.comparing(Report::serves)
+                .thenComparingLong(report -> report.number("committed")))
         .orElse(new Report(Map.of(), "no replica answers"));
   }
 
@@ -162,7 +228,9 @@ final class NodeSurvey {
     String leader = newest.facts().getOrDefault("leader", "none");
     Map<String, String> ofLeader = group.getOrDefault(leader, newest).facts();
     JsonObject lags = object();
-    for (String id : newest.members().keySet()) { // of a silent node, only its leader knows
+    Set<String> replicas = new TreeSet<>(newest.voters().keySet());
+    replicas.addAll(group.keySet());
+    for (String id : replicas) { // of a silent node, only its leader knows
       String behind = ofLeader.get("behind." + id);
       lags.with(id, behind == null ? null : Long.valueOf(behind));
     }
@@ -175,6 +243,7 @@ final class NodeSurvey {
         .with("name", name)
         .with("leader", leader.equals("none") ? null : leader)
         .with("committed", committed)
+        .with("voters", List.copyOf(newest.voters().keySet()))
         .with("lags", lags);
   }
 }

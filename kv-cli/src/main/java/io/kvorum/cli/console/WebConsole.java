@@ -3,6 +3,7 @@ package io.kvorum.cli.console;
 
 import io.kvorum.cli.text.Advice;
 import io.kvorum.raft.internal.tools.Connector;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +14,7 @@ import java.util.Map;
  * <p><b>Problems.</b> The header of every view names the most urgent problem. These are critical: a
  * group without a leader, a stopped replica, replicas that differ, a broken link to the leader, and
  * a closed table or queue. All others are warnings. The commands in a problem have the console's
- * {@code --at} and TLS options, and a click selects one for copying.
+ * TLS options and the address of a node that answers, and a click selects one for copying.
  *
  * <p><b>Polls.</b> The nodes are polled every 4 s, or 1.5 s for each group if that is longer. A
  * figure that no node can report is shown as unknown. A silent follower has the lag that its leader
@@ -39,17 +40,23 @@ public final class WebConsole implements AutoCloseable {
   /**
    * Connects to a cluster, and serves the page.
    *
+   * @param timeout for the first answer of a node
    * @param advice completes the commands in problems
    * @param port 0 for a free one
    */
   public WebConsole(
-      List<String> addresses, Connector connector, Advice advice, int port, boolean allowsChanges) {
-    connection = Connection.open(addresses, connector);
+      List<String> addresses,
+      Connector connector,
+      Duration timeout,
+      Advice advice,
+      int port,
+      boolean allowsChanges) {
+    connection = Connection.open(addresses, connector, timeout);
     try {
       connection.discoverMembers();
       Map<String, String> contact = connection.member().status();
       NodeSurvey survey = new NodeSurvey(connection.admin(), addresses, contact);
-      ClusterViews cluster = new ClusterViews(connection, advice);
+      ClusterViews cluster = new ClusterViews(connection, () -> advice.through(survey.answering()));
       DataViews data = new DataViews(connection);
       JobViews jobs = new JobViews(connection, allowsChanges);
       Map<String, ConsoleServer.Call> reads = new LinkedHashMap<>();

@@ -23,6 +23,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -117,6 +119,11 @@ final class GroupOfOne implements KeySpace {
   @Override
   public <T> @Nullable T get(
       byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
+    throw new IllegalStateException("internal error: the store was opened only for writing");
+  }
+
+  @Override
+  public Map<UUID, String> leaseOwners(KeyRange range) {
     throw new IllegalStateException("internal error: the store was opened only for writing");
   }
 

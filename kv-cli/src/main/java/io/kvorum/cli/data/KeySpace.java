@@ -9,11 +9,14 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.Description;
 import io.kvorum.records.internal.tools.Schemas;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +84,9 @@ public interface KeySpace extends AutoCloseable {
   default long timestamp(KeyRange range) {
     return kv().readTimestamp(range, ReadOptions.linearizable());
   }
+
+  /** See {@link StateReads#leaseOwners}; for a range within the keys of locks. */
+  Map<UUID, String> leaseOwners(KeyRange range);
 
   /** Sentences about the data of the node that a scan of this range does not show. */
   default List<String> omissions(KeyRange range) {

@@ -40,6 +40,8 @@ public final class KeySpaceOptions {
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption();
+
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec command;
 
@@ -95,6 +97,10 @@ public final class KeySpaceOptions {
     }
   }
 
+  public TimeoutOption timeout() {
+    return timeout;
+  }
+
   /** The lines of {@code kv sizes} for one prefix. */
   public List<PrefixSize> sizesBelow(byte[] prefix) {
     try (AdminClient cluster = admin()) {
@@ -103,13 +109,13 @@ public final class KeySpaceOptions {
   }
 
   private AdminClient admin() {
-    return tls.connector().admin(addresses, SizesCommand.TIMEOUT, group.name());
+    return tls.connector().admin(addresses, timeout.or(SizesCommand.TIMEOUT), group.name());
   }
 
   private RunningMember running() {
     return sharded
-        ? RunningMember.reachSharded(addresses, tls.connector())
-        : RunningMember.reach(addresses, tls.connector(), group.name());
+        ? RunningMember.reachSharded(addresses, tls.connector(), timeout.value())
+        : RunningMember.reach(addresses, tls.connector(), timeout.value(), group.name());
   }
 
   /* Null if the group runs. */
@@ -142,6 +148,7 @@ public final class KeySpaceOptions {
       return List.of(new Argument("--dir", stopped.toString()));
     }
     List<Argument> given = new ArrayList<>(tls.arguments());
+    given.addAll(timeout.arguments());
     given.add(new Argument("--at", String.join(",", addresses)));
     if (group.name() != null) {
       given.add(new Argument("--group", group.name()));

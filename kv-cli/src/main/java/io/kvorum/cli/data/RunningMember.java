@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
@@ -11,9 +13,11 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.internal.StoreInternals;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.raft.internal.tools.CommandStore;
@@ -29,6 +33,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -37,7 +42,6 @@ import org.jspecify.annotations.Nullable;
 /** The keys of a running cluster, through one of its members. */
 public final class RunningMember implements KeySpace {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final long CLOCK_SLACK_MILLIS = 5_000;
 
   private final DataClient cluster;
@@ -64,22 +68,23 @@ public final class RunningMember implements KeySpace {
   /**
    * One group, through the first of these members that responds.
    *
+   * @param timeout of each call
    * @param group an additional group of the nodes; null: the first group
    * @throws io.kvorum.api.UnavailableException if no member responds, with the reasons
    */
   public static RunningMember reach(
-      List<String> addresses, Connector connector, @Nullable String group) {
+      List<String> addresses, Connector connector, Duration timeout, @Nullable String group) {
     return new RunningMember(
-        connector.data(addresses, TIMEOUT, group),
+        connector.data(addresses, timeout, group),
         group,
         group == null,
         cluster -> cluster.group(group));
   }
 
   /** As {@link #reach}, for the sharded store. */
-  static RunningMember reachSharded(List<String> addresses, Connector connector) {
+  static RunningMember reachSharded(List<String> addresses, Connector connector, Duration timeout) {
     return new RunningMember(
-        connector.data(addresses, TIMEOUT, null), null, false, DataClient::sharded);
+        connector.data(addresses, timeout, null), null, false, DataClient::sharded);
   }
 
   /** The status of the member. */
@@ -141,6 +146,14 @@ public final class RunningMember implements KeySpace {
 
     boolean isPart = group != null && Omissions.lacksKeys(records(), KeyRange.all());
     return Schemas.of(isPart ? cluster.sharded().kv() : kv()).owners(keys);
+  }
+
+  /* A lease keeps claims only while one group holds all keys of locks. */
+  @Override
+  public Map<UUID, String> leaseOwners(KeyRange range) {
+    String holder = StoreInternals.of(kv()).leaseLog().holderOf(LockKeys.NAME.getBytes(UTF_8));
+    return StateReads.leaseOwners(
+        cluster.records(holder.equals(KvGroups.FIRST) ? group : holder), range);
   }
 
   @Override

@@ -44,6 +44,8 @@ public final class SizesCommand implements Callable<Integer> {
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption();
+
   @Option(
       names = "--prefix",
       paramLabel = "TEXT",
@@ -71,7 +73,8 @@ public final class SizesCommand implements Callable<Integer> {
     }
     byte[] start = start();
     List<PrefixSize> sizes;
-    try (AdminClient cluster = tls.connector().admin(at.addresses(), TIMEOUT, group.name())) {
+    try (AdminClient cluster =
+        tls.connector().admin(at.addresses(), timeout.or(TIMEOUT), group.name())) {
       sizes = cluster.sizes(start, sharded);
     }
     Terminal terminal = Terminal.of(spec);

@@ -33,7 +33,6 @@ import picocli.CommandLine.Spec;
 public final class StatusCommand implements Callable<Integer> {
 
   private static final int FAILED = 1;
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
   @Option(
@@ -47,6 +46,8 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption();
+
   @Option(names = "--json", description = "print it as a JSON object")
   private boolean json;
 
@@ -57,7 +58,8 @@ public final class StatusCommand implements Callable<Integer> {
     Terminal terminal = Terminal.of(spec);
     Map<String, String> status;
     Map<String, String> problems = new LinkedHashMap<>();
-    try (AdminClient member = tls.connector().admin(List.of(address), TIMEOUT, group.name())) {
+    try (AdminClient member =
+        tls.connector().admin(List.of(address), timeout.value(), group.name())) {
       status = member.status();
       // A failed replica queries no other node.
       if (group.name() == null && "none".equals(status.get("failure"))) {
@@ -105,8 +107,9 @@ public final class StatusCommand implements Callable<Integer> {
       return "not examined: this node cannot read";
     }
     try (RunningMember cluster =
-        RunningMember.reach(List.of(address), tls.connector(), group.name())) {
-      Findings findings = new Findings(Schemas.of(cluster.kv().withTimeout(READ_TIMEOUT)));
+        RunningMember.reach(List.of(address), tls.connector(), timeout.value(), group.name())) {
+      Findings findings =
+          new Findings(Schemas.of(cluster.kv().withTimeout(timeout.or(READ_TIMEOUT))));
       Schemas.Search search = findings.search();
       findings
           .find(search.found(), Instant.ofEpochMilli(cluster.millis()))

@@ -27,6 +27,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -96,6 +98,11 @@ final class StoppedStore implements KeySpace {
       opened.close();
       throw e;
     }
+  }
+
+  @Override
+  public Map<UUID, String> leaseOwners(KeyRange range) {
+    return StateReads.leaseOwners(store, range);
   }
 
   /** The feature level that the store has applied. */

@@ -93,7 +93,8 @@ final class ConsoleDemo {
             Lease lease = Lease.open(client.kv(), PATIENCE);
             HeldLock lock = lease.lock("order-intake", PATIENCE);
             WebConsole console =
-                new WebConsole(addresses, Connector.PLAIN, Advice.at(addresses), 0, true)) {
+                new WebConsole(
+                    addresses, Connector.PLAIN, PATIENCE, Advice.at(addresses), 0, true)) {
           terminal.print(console.address());
           terminal.out().flush();
           terminal.say("open this address in a browser; Ctrl-C ends the demo");

@@ -4,10 +4,10 @@ package io.kvorum.cli.large;
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.GroupOption;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.tools.AdminClient;
-import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +32,6 @@ import picocli.CommandLine.Spec;
 public final class MoveLargeCommand implements Callable<Integer> {
 
   private static final long PAUSE_MILLIS = 500;
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final double MIB = 1024 * 1024;
 
   @Mixin private AddressOption at = new AddressOption();
@@ -41,11 +40,14 @@ public final class MoveLargeCommand implements Callable<Integer> {
 
   @Mixin private TlsFiles tls = new TlsFiles();
 
+  @Mixin private TimeoutOption timeout = new TimeoutOption();
+
   @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
-    try (AdminClient member = tls.connector().admin(at.addresses(), TIMEOUT, group.name())) {
+    try (AdminClient member =
+        tls.connector().admin(at.addresses(), timeout.value(), group.name())) {
       AdminClient.Moved moved = member.moveLargeValues();
       while (!moved.ended()) {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

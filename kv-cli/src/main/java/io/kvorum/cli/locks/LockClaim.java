@@ -12,6 +12,7 @@ import io.kvorum.cli.text.Shown;
 import io.kvorum.fsm.interpret.LogTime;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,15 +20,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seat -1 for a waiter
  * @param since the timestamp of a waiter's ticket, or of a holder's seat; 0 if it is unknown
+ * @param process the host and process that have made the claim; null if they are unknown
  */
-public record LockClaim(String lock, int seat, long since, String holder) {
+public record LockClaim(
+    String lock, int seat, long since, String holder, UUID id, @Nullable String process) {
 
   /** By lock, the holders first. */
-  public static final Comparator<LockClaim> ORDER =
+  static final Comparator<LockClaim> ORDER =
       Comparator.comparing(LockClaim::lock).thenComparing(claim -> !claim.holds());
 
   /** The claim at a cursor; null if its entry is none. */
-  public static @Nullable LockClaim at(MvccCursor cursor, long expireAt) {
+  static @Nullable LockClaim at(MvccCursor cursor, long expireAt) {
     // A seat with a time to live is written again at each renewal.
     boolean isOfLease = expireAt == 0 || expireAt == -2;
     return of(cursor.entry(), isOfLease ? cursor.commitTs() : 0);
@@ -38,13 +41,21 @@ public record LockClaim(String lock, int seat, long since, String holder) {
     SeatKey key = SeatKey.decode(entry.key());
     Seat seat = Seat.decode(value);
     if (key != null && seat != null && !seat.isFree()) {
-      return new LockClaim(key.lock(), key.number(), heldSince, seat.holder());
+      return new LockClaim(key.lock(), key.number(), heldSince, seat.holder(), seat.owner(), null);
     }
     Ticket ticket = Ticket.decode(entry.key());
     Waiter waiter = Waiter.decode(value);
     return ticket == null || waiter == null
         ? null
-        : new LockClaim(ticket.lock(), -1, ticket.since(), waiter.holder());
+        : new LockClaim(ticket.lock(), -1, ticket.since(), waiter.holder(), ticket.id(), null);
+  }
+
+  LockClaim from(@Nullable String process) {
+    return new LockClaim(lock, seat, since, holder, id, process);
+  }
+
+  byte[] key() {
+    return holds() ? new SeatKey(lock, seat).encode() : new Ticket(lock, since, id).encode();
   }
 
   public boolean holds() {
@@ -56,8 +67,10 @@ public record LockClaim(String lock, int seat, long since, String holder) {
   }
 
   /* Scripts match the plain line of a holder to its end. */
-  String lineWithSince() {
-    return line(false) + (holds() ? " since " + time() : "");
+  String line(boolean withSince, boolean withProcess) {
+    return line(false)
+        + (withSince && holds() ? " since " + time() : "")
+        + (withProcess ? '\t' + (process == null ? "-" : Shown.text(process)) : "");
   }
 
   String line(boolean json) {
@@ -69,6 +82,7 @@ public record LockClaim(String lock, int seat, long since, String holder) {
               ? line.with("permit", seat).with("held_since", time)
               : line.with("since", time))
           .with("holder", holder)
+          .with("process", process)
           .toString();
     }
     String state = holds() ? "holds permit " + seat : "waits since " + time;

@@ -2,9 +2,7 @@
 package io.kvorum.cli.locks;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.MvccCursor;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.lock.LockKeys.SeatKey;
 import io.kvorum.cli.data.AuditedWrites;
@@ -49,14 +47,14 @@ public final class LocksCommand {
           String prefix,
       @Option(names = "--since", description = "also print when each lock was acquired")
           boolean since,
+      @Option(names = "--process", description = "also print the host and process of each")
+          boolean process,
       @Option(names = "--json", description = "print a line of JSON for each") boolean json) {
     String start = name(prefix);
     Terminal terminal = Terminal.of(spec);
     try (KeySpace from = keySpace.toRead()) {
-      List<LockClaim> claims = claims(from, LockKeys.ALL, start);
-      claims.sort(LockClaim.ORDER);
-      claims.forEach(
-          claim -> terminal.print(since && !json ? claim.lineWithSince() : claim.line(json)));
+      List<LockClaim> claims = claims(from, LockKeys.ALL, start).withProcesses(from);
+      claims.forEach(claim -> terminal.print(json ? claim.line(true) : claim.line(since, process)));
       if (claims.isEmpty()) {
         terminal.say("this group has no such locks");
       }
@@ -83,7 +81,8 @@ public final class LocksCommand {
     String lock = name(shown);
     Terminal terminal = Terminal.of(spec);
     try (KeySpace store = keySpace.toWrite()) {
-      List<LockClaim> holders = claims(store, LockKeys.seats(lock), lock);
+      List<LockClaim> holders =
+          new ArrayList<>(claims(store, LockKeys.seats(lock), lock).holders());
       holders.removeIf(holder -> permit != null && holder.seat() != permit);
       if (holders.isEmpty()) {
         terminal.say("\"" + Shown.text(lock) + "\" has no such holder in this group");
@@ -111,30 +110,9 @@ public final class LocksCommand {
     }
   }
 
-  private static List<LockClaim> claims(KeySpace from, KeyRange keys, String prefix) {
-    List<LockClaim> claims = new ArrayList<>();
-    from.forEach(
-        keys,
-        false,
-        new KeySpace.Visitor() {
-
-          @Override
-          public boolean visitAt(MvccCursor cursor, long expireAt) {
-            return add(LockClaim.at(cursor, expireAt));
-          }
-
-          @Override
-          public boolean visit(KeyValue entry, long expireAt) {
-            return add(LockClaim.of(entry, 0));
-          }
-
-          private boolean add(@Nullable LockClaim claim) {
-            if (claim != null && claim.lock().startsWith(prefix)) {
-              claims.add(claim);
-            }
-            return true;
-          }
-        });
+  private static LockClaims claims(KeySpace from, KeyRange keys, String prefix) {
+    LockClaims claims = new LockClaims(prefix);
+    from.forEach(keys, false, claims);
     return claims;
   }
 }

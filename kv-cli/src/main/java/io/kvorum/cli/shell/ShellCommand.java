@@ -153,16 +153,20 @@ public final class ShellCommand implements Callable<Integer> {
       command = command.getSubcommands().get(words.get(names++));
     }
     List<String> all = new ArrayList<>(words);
-    if (command != null
-        && words.stream()
-            .takeWhile(word -> !word.equals("--"))
-            .noneMatch(word -> word.startsWith("--at") || word.startsWith("--dir"))) {
+    if (command != null && !gives(words, "--at") && !gives(words, "--dir")) {
       for (KeySpaceOptions.Argument given : keySpace.arguments()) {
-        if (command.getCommandSpec().findOption(given.name()) != null) {
+        if (command.getCommandSpec().findOption(given.name()) != null
+            && !gives(words, given.name())) {
           all.add(names, given.name() + '=' + given.value());
         }
       }
     }
     return all;
+  }
+
+  private static boolean gives(List<String> words, String option) {
+    return words.stream()
+        .takeWhile(word -> !word.equals("--"))
+        .anyMatch(word -> word.equals(option) || word.startsWith(option + "="));
   }
 }

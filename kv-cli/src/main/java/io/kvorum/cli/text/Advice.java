@@ -53,6 +53,14 @@ public record Advice(List<String> cluster, List<String> store, List<String> dire
     return words;
   }
 
+  /** The same through another node. The address is the first of the options. */
+  public Advice through(String address) {
+    return new Advice(
+        Stream.concat(Stream.of("--at", address), cluster.stream().skip(2)).toList(),
+        store,
+        directory);
+  }
+
   public String completed(String message) {
     return CommandText.completed(message, this::options);
   }

@@ -154,7 +154,7 @@ public final class UndoCommand implements Callable<Integer> {
     try (var _ = Cleanup.ofFolder(scratch);
         ImportedKeys imported = journal == null ? null : new ImportedKeys(journal, before);
         RunningMember cluster = keySpace.toRunning("kv undo")) {
-      CommandStore store = cluster.store().withTimeout(TIMEOUT);
+      CommandStore store = cluster.store().withTimeout(keySpace.timeout().or(TIMEOUT));
       ReplicatedKv kv = store.kv();
       try (Moments moments =
               new Moments(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Confirms a change of jobs, makes it, and reports what it did.
 import { address, capital, count, el, note } from "./elements.js";
-import { ask, CallError, reason } from "./feed.js";
+import { ask, CallError, noteChange, reason } from "./feed.js";
 import { diagnosis } from "./health.js";
 
 /** @import { Query } from "./elements.js" */
@@ -71,6 +71,7 @@ function confirmChange(subject, change, choose) {
     } catch (error) {
       pending = { text: `Nothing was changed: ${reason(error)}`, tone: "bad" };
     }
+    noteChange();
     diagnosis.refresh();
     if (location.hash === origin) visit(next);
   };

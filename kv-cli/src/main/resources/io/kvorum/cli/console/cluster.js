@@ -25,7 +25,8 @@ import { panel, poll } from "./panel.js";
 /** @import { Child, Query } from "./elements.js" */
 /** @import { Diagnosis, Group, Member, Survey } from "./health.js" */
 /**
- * @typedef {{lock: string, holder: string, holds: boolean, since: string | null}} Claim
+ * @typedef {{lock: string, holder: string, process: string | null, holds: boolean,
+ *   since: string | null}} Claim
  * @typedef {{millis: number, rate: number | null, lag: number | null}} Sample
  *   An unknown figure is null.
  */
@@ -134,17 +135,28 @@ const tile = (member) =>
   );
 
 /** @param {Member} member */
-function state(member) {
+const state = (member) =>
+  el(
+    "span",
+    {},
+    /(^|, )drained,/.test(member.place) && badge("drained", "warn"),
+    " ",
+    readiness(member),
+  );
+
+/** @param {Member} member */
+function readiness(member) {
   if (member.error) return badge("no answer", "bad");
   return isReady(member) ? badge("ready", "good") : badge("not ready", "warn");
 }
 
 /** @type {(member: Member) => [string, Child][]} */
 function essentials(member) {
-  const { address, facts: said } = member;
+  const { address, place, facts: said } = member;
   const free = said.disk_free_bytes && `${bytes(Number(said.disk_free_bytes))} free`;
   return [
     ["Address", address],
+    ["Placement", place],
     ["Disk", said.disk_low === "true" ? badge(`low ${free ?? ""}`, "bad") : free],
     ["Version", said.version],
     ["Level", said.feature_level],
@@ -156,10 +168,12 @@ function essentials(member) {
 function replica(group, { id, error }) {
   const lag = group.lags[id];
   if (lag === undefined) return "";
-  if (lag === null) return quiet("unknown");
+  const votes = group.voters.includes(id);
+  if (lag === null) return el("span", {}, !votes && "learner ", quiet("unknown"));
   if (group.leader === id) return badge("leader", "accent");
   const isKnown = !!group.leader && group.lags[group.leader] !== null;
-  const role = error ? "silent " : "follower ";
+  const [answering, silent] = votes ? ["follower ", "silent "] : ["learner ", "silent learner "];
+  const role = error ? silent : answering;
   return el("span", {}, role, quiet(`lag ${isKnown ? count(lag) : "unknown"}`));
 }
 
@@ -242,11 +256,17 @@ function backups({ backups: found }) {
   ];
 }
 
-/** @param {string} name of a node, or else a client's own words or the candidate of an election */
-function holder(name) {
-  const member = survey.value?.nodes.find(({ id }) => id === name);
-  if (!member) return literal(name);
-  return el("span", {}, link(name, "node", { id: name }), " ", member.facts.process ?? null);
+/** @param {Claim} claim its holder is a node, a client, or the candidate of an election */
+function holder({ holder: name, process }) {
+  const isNode = survey.value?.nodes.some(({ id }) => id === name);
+  const own = name.startsWith(`${process} (`) ? name.slice(`${process} (`.length, -1) : name;
+  return el(
+    "div",
+    { className: "holder" },
+    isNode ? link(name, "node", { id: name }) : literal(own),
+    " ",
+    quiet(process ?? "unknown process"),
+  );
 }
 
 /** @param {Query} query */
@@ -255,11 +275,11 @@ function lockPanel(query) {
   /** @param {{items: Claim[], next: string | null, isCut: boolean}} page */
   const list = ({ items, next, isCut }) => [
     table(
-      ["Lock", "State", "Process", "Since"],
+      ["Lock", "State", "Holder", "Since"],
       items.map((claim) => [
         code(claim.lock),
         claim.holds ? badge("holds", "accent") : badge("waits", "quiet"),
-        holder(claim.holder),
+        holder(claim),
         timeAndAge(claim.since),
       ]),
       emptyPage(query, next, "locks", ifNone),

@@ -33,6 +33,7 @@ function show() {
   entry = history.state;
   scrollBack(offsets.get(entry) ?? 0);
   if (query.section) document.getElementById(query.section)?.scrollIntoView();
+  document.querySelector("#outcome:not(:empty)")?.scrollIntoView({ block: "end" });
 }
 
 /** @param {number} offset the view is still empty, so it gets the height in advance */

@@ -7,6 +7,15 @@ const RETRY_MILLIS = 2000;
 const OVERDUE_MILLIS = 6000;
 const TIMEOUT_MILLIS = 60000;
 
+let changedAt = Number.NEGATIVE_INFINITY;
+
+/** Shortens all pauses for a while, because the effects of a change take some seconds. */
+export function noteChange() {
+  changedAt = performance.now();
+}
+
+const longestPause = () => Math.max(RETRY_MILLIS, (performance.now() - changedAt) / 4);
+
 export class CallError extends Error {
   /**
    * @param {string} message
@@ -122,7 +131,7 @@ export class Feed extends Source {
         );
         try {
           const answer = await call();
-          next = pause(answer, performance.now() - began);
+          next = Math.min(pause(answer, performance.now() - began), longestPause());
           this.#refreshesAnswered = refreshes;
           this.publish(answer);
         } catch (error) {

@@ -7,8 +7,10 @@ import { panel } from "./panel.js";
 
 /** @import { Query } from "./elements.js" */
 /**
- * @typedef {{id: string, address: string, error: string | null, facts: Query}} Member
- * @typedef {{name: string, leader: string | null, committed: number,
+ * @typedef {{id: string, address: string, place: string, error: string | null,
+ *   facts: Query}} Member
+ *   Its place is in the words of kv status, such as "zone a, drained, votes in none".
+ * @typedef {{name: string, leader: string | null, committed: number, voters: string[],
  *   lags: Record<string, number | null>}} Group
  * @typedef {{millis: number, clock: string | null, nodes: Member[], groups: Group[],
  *   omitted: number}} Survey

@@ -56,7 +56,8 @@ function tally({ counts, keepsFailing }, tab) {
 }
 
 /** @param {Queue} queue */
-const marks = ({ isClosed, isUnattended, keepsFailing }) => [
+const marks = ({ counts, isClosed, isUnattended, keepsFailing }) => [
+  counts.dead.value > 0 && badge("dead letters", "bad"),
   isClosed && badge("closed", "bad"),
   isUnattended && badge("no workers", "bad"),
   keepsFailing && badge("keeps failing", "bad"),
@@ -201,7 +202,7 @@ function jobList(query, { items, next, isCut }) {
         ),
     !!isCut &&
       items.length > 0 &&
-      note("These have failed most often. kv queues jobs --failing prints all."),
+      note("There may be more: too many jobs are blocked to rule them out."),
     pager("queue", query, next ?? null),
   ];
 }

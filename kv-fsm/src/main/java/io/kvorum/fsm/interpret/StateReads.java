@@ -2,6 +2,7 @@
 package io.kvorum.fsm.interpret;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.LeaseState;
@@ -11,10 +12,13 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,6 +133,25 @@ public final class StateReads {
       }
     }
     return first;
+  }
+
+  /** For each entry that a lease keeps in a range: the owner that the lease has named. */
+  public static Map<UUID, String> leaseOwners(StoreReader store, KeyRange keys) {
+    Map<UUID, String> ofLeases = new HashMap<>();
+    Map<UUID, String> ofEntries = new HashMap<>();
+    try (RecordCursor records = store.openRecords(Attachment.records(keys))) {
+      while (records.next()) {
+        Attachment kept = Attachment.decode(new KeyValue(records.key(), records.value()));
+        ofEntries.put(kept.entry(), ofLeases.computeIfAbsent(kept.lease(), id -> owner(store, id)));
+      }
+    }
+    return ofEntries;
+  }
+
+  /* Empty if the lease has ended meanwhile. */
+  private static String owner(StoreReader store, UUID lease) {
+    byte[] record = store.getRecord(RecordKeys.lease(lease));
+    return record == null ? "" : LeaseState.decode(record).owner();
   }
 
   /** Whether the store has leases and has lost their count, as when release 0.2 has written it. */

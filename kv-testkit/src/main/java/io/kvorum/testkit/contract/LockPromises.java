@@ -16,6 +16,7 @@ import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import java.time.Duration;
@@ -81,8 +82,10 @@ final class LockPromises {
     equal(List.of(), leftOver(replicas.get(0), prefix), "no key is left");
   }
 
+  /** The seats and tickets of a lock. */
   private static List<String> leftOver(ReplicatedKv kv, String name) {
     return kv.scan(KeyRange.prefix(bytes("kvorum.lock/")), 10_000).stream()
+        .filter(entry -> LockKeys.claimOfOrigin(entry.key()) == null)
         .map(entry -> String.valueOf(Expect.text(entry.key())))
         .filter(key -> key.contains(name))
         .toList();

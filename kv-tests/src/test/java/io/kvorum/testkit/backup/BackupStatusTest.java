@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupStatus;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.observe.Diagnosis;
@@ -103,6 +104,20 @@ class BackupStatusTest {
       cluster.ids().stream().filter(id -> !id.equals(other(keeper))).forEach(cluster::stop);
       assertThat(cluster.node(other(keeper)).cluster().diagnose().facts().get("backup_keeper"))
           .isIn("unknown", other(keeper));
+    }
+  }
+
+  @Test
+  void theOldestBackupFollowsAPruningByHand() {
+    Path backups = folder.resolve("backups");
+    try (KvNode node = KvNode.open(folder.resolve("data"));
+        ClusterBackup kept = node.keepClusterBackups(backups, EVERY)) {
+      String oldest = await().atMost(PATIENCE).until(() -> oldest(node), time -> !time.isEmpty());
+      node.kv().put(new byte[] {1}, new byte[] {1});
+      node.backup(backups);
+      assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).isNotEmpty();
+
+      await().atMost(PATIENCE).until(() -> oldest(node).compareTo(oldest) > 0);
     }
   }
 

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One claim of a replica's process to the lock "job". */
+/** One claim of a replica's process to the lock "job", and the election "chief". */
 final class LockCalls {
 
   private static final Duration LIFE = Duration.ofMinutes(5);
@@ -18,10 +18,20 @@ final class LockCalls {
 
   private LockCalls() {}
 
-  /** Answers the token of the lock after the call; 0 if this process does not hold it. */
+  /**
+   * "leader" answers the leader. "lead" also takes a lock by transactions, and answers the process
+   * id. Others answer the token of "job" after the call; 0 if this process does not hold it.
+   */
   static synchronized String answer(KvNode node, String call) {
     lease = lease == null ? Lease.open(node.kv().withTimeout(LIFE), LIFE) : lease;
-    if (call.equals("claim")) {
+    if (call.equals("leader")) {
+      return lease.leader("chief").orElse("nobody");
+    } else if (call.equals("lead")) {
+      HeldLock leadership = lease.lead("chief", "candidate", LIFE);
+      var _ =
+          Lease.open(node.kv().withTimeout(LIFE).guardedBy(leadership), LIFE).lock("guarded", LIFE);
+      return "" + ProcessHandle.current().pid();
+    } else if (call.equals("claim")) {
       claim = lease.lockAsync("job", LIFE);
     } else if (call.equals("release")) {
       claim.join().close();

@@ -13,13 +13,18 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.ProcessName;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
+import io.kvorum.raft.internal.tools.Connector;
+import io.kvorum.raft.internal.tools.DataClient;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.tls.TestAuthority;
@@ -464,6 +469,32 @@ final class RollingUpgradeTest {
       assertThat(replica("n3").ask("COUNTER under-" + leader, PATIENCE)).isEqualTo("" + calls);
       assertThat(runs).as("under %s", leader).isLessThan(HotCounter.MAX_RUNS_PER_CALL * calls);
     }
+  }
+
+  @Test
+  void theProcessOfAHolderIsStoredUnderALeaderOfThePreviousRelease() throws Exception {
+    IDS.forEach(id -> begin(id, !id.equals("n3")));
+    replicas.values().forEach(ReplicaProcess::awaitReady);
+    IDS.forEach(id -> awaitLevels(id, Release.LEVEL));
+    lead("n1");
+    long pid = lock("n3", "lead");
+    var _ = lock("n2", "claim");
+    await().atMost(PATIENCE).until(() -> lock("n2", "look") > 0);
+
+    assertThat(replica("n1").ask("LOCK leader", PATIENCE)).isEqualTo("candidate");
+    assertThat(kv("locks", "list").lines())
+        .containsExactly(
+            "chief\tcandidate\tholds permit 0",
+            "guarded\tn3\tholds permit 0",
+            "job\tn2\tholds permit 0");
+    List<String> older = List.of(seeds().split(",", -1)[0]);
+    try (DataClient client =
+        Connector.of(UpgradedReplica.tls(folder)).data(older, PATIENCE, null)) {
+      String process = new ProcessName(ProcessName.own().host(), pid).label();
+      assertThat(StateReads.leaseOwners(client.records(null), LockKeys.ALL).values())
+          .containsExactlyInAnyOrder(process + " (n3)", "n2");
+    }
+    checkAll();
   }
 
   @Test

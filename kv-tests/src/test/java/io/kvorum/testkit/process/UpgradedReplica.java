@@ -23,7 +23,7 @@ public final class UpgradedReplica {
     return KvorumClient.builder().seeds(seeds).tls(tls(folder)).requestTimeout(PATIENCE).start();
   }
 
-  private static TlsOptions tls(Path folder) {
+  static TlsOptions tls(Path folder) {
     return TlsOptions.pem(
             folder.resolve("cert.pem"), folder.resolve("key.pem"), folder.resolve("ca.pem"))
         .allowJoin("127.0.0.1");

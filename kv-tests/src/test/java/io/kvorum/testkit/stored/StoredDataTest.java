@@ -19,14 +19,19 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.lock.LeaseOrigin;
+import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.store.DurableFiles;
+import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
@@ -113,6 +118,18 @@ class StoredDataTest {
       try (stored) {
         holdsAndTakesWrites(stored.start(name, port), content, start);
       }
+    }
+  }
+
+  @Test
+  void theClaimsOfAnEarlierReleaseHaveANodeAndNoProcess() throws Exception {
+    try (var _ = new StoredRelease("0.3", folder, "killed-nosync");
+        var store =
+            RocksMvccStore.open(folder.resolve("killed-nosync/store"), StoreOptions.defaults())) {
+      assertThat(StateReads.leaseOwners(store, LockKeys.ALL).values())
+          .hasSize(5)
+          .containsOnly("n1")
+          .allMatch(origin -> LeaseOrigin.process(origin) == null);
     }
   }
 

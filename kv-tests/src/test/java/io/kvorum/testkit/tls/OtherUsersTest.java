@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.internal.tools.AdminClient;
 import io.kvorum.raft.internal.tools.Connector;
 import java.io.BufferedReader;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,24 @@ class OtherUsersTest {
   }
 
   @Test
+  void aRefusedClientIsToldAtOnce() throws IOException {
+    try (KvNode node = KvNode.open(folder)) {
+      assertThat(as(ROOT, addressOf(node), OtherUsersTest::write)).isPositive();
+      assertThatThrownBy(() -> as(NOBODY, addressOf(node), OtherUsersTest::write))
+          .isInstanceOf(UnavailableException.class)
+          .hasMessageContainingAll("not user " + NOBODY, "insecureTransport()");
+    }
+  }
+
+  /* The client would outwait the test. */
+  private static long write(String address) {
+    try (KvorumClient client =
+        KvorumClient.builder().seeds(address).requestTimeout(Duration.ofHours(1)).start()) {
+      return client.kv().put(new byte[] {1}, new byte[] {1}).timestamp();
+    }
+  }
+
+  @Test
   void aTrustedNetworkAdmitsEveryUser() throws IOException {
     try (KvNode node = KvNode.builder().dataDir(folder).insecureTransport().start()) {
       assertThat(membersAs(NOBODY, node)).containsExactly("n1");
@@ -89,7 +109,8 @@ class OtherUsersTest {
     try (BufferedReader output = node.inputReader(StandardCharsets.UTF_8)) {
       String admitted =
           output.lines().filter(line -> line.startsWith("[n1] ")).findFirst().orElseThrow();
-      assertThatThrownBy(() -> membersAs(1_234, admitted.substring("[n1] ".length())))
+      String address = admitted.substring("[n1] ".length());
+      assertThatThrownBy(() -> as(1_234, address, OtherUsersTest::members))
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining("outside its user namespace");
     } finally {
@@ -123,10 +144,10 @@ class OtherUsersTest {
   }
 
   private static Set<String> membersAs(int user, KvNode node) throws IOException {
-    return membersAs(user, addressOf(node));
+    return as(user, addressOf(node), OtherUsersTest::members);
   }
 
-  private static Set<String> membersAs(int user, String address) throws IOException {
+  private static <T> T as(int user, String address, Function<String, T> call) throws IOException {
     assumeTrue(
         System.getProperty("user.name").equals("root")
             && Files.isExecutable(Path.of("/usr/bin/setpriv"))
@@ -135,7 +156,7 @@ class OtherUsersTest {
     Process relay =
         new ProcessBuilder("setpriv", "--reuid=" + user, "perl", "-e", RELAY, address).start();
     try (BufferedReader output = relay.inputReader(StandardCharsets.US_ASCII)) {
-      return members("127.0.0.1:" + output.readLine());
+      return call.apply("127.0.0.1:" + output.readLine());
     } finally {
       relay.descendants().forEach(ProcessHandle::destroyForcibly);
       relay.destroyForcibly();

@@ -44,8 +44,23 @@ public final class LockKeys {
   private static final Codec<Seat> SEAT = Codec.ofRecord(Seat.class);
   private static final Codec<Ticket> TICKET = Codec.ofRecord(Ticket.class);
   private static final Codec<Waiter> WAITER = Codec.ofRecord(Waiter.class);
+  private static final Codec<OriginKey> ORIGIN_KEY = Codec.ofRecord(OriginKey.class);
 
   private LockKeys() {}
+
+  /** Follows the seats of its lock, so that it lies in their group. */
+  record OriginKey(String lock, int number, UUID claim) {}
+
+  /** The key for the {@link LeaseOrigin} of a claim that transactions keep. */
+  public static byte[] originKey(String lock, UUID claim) {
+    return joined(SEAT_PREFIX, ORIGIN_KEY.encode(new OriginKey(lock, MOST_PERMITS, claim)));
+  }
+
+  /** The claim of an {@link #originKey}; null for any other key. */
+  public static @Nullable UUID claimOfOrigin(byte[] key) {
+    OriginKey origin = decodeKey(SEAT_PREFIX, ORIGIN_KEY, key);
+    return origin == null ? null : origin.claim();
+  }
 
   /** The place of one holder. A semaphore has one for each permit, any other lock only number 0. */
   public record SeatKey(String lock, int number) {

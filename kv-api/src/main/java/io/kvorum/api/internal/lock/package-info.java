@@ -6,10 +6,17 @@
  *
  * <pre>
  *   kvorum.lock/seat/  lock number     -> owner holder queueFrom        number 0 except in semaphores
+ *   kvorum.lock/seat/  lock 100 id     -> origin, in plain UTF-8        only from transactions
  *   kvorum.lock/queue/ lock since id   -> holder timeToLiveMillis
  * </pre>
  *
  * <p>The id of a claim is a UUID: of version 8 for a candidate of an election, else of version 4.
+ *
+ * <p><b>The host and process of a claim</b> are in its {@link
+ * io.kvorum.api.internal.lock.LeaseOrigin}. The state machine stores that text once, as the owner
+ * of the lease. A claim that transactions keep has no such record, and writes a key of its own. The
+ * seat has no room for it: clients of 0.11 accept no further component, and return the holder as
+ * the name of a leader.
  *
  * <p>The Spring Boot starter keeps the locks of ShedLock below {@code kvorum.lock/shedlock/}.
  *

@@ -9,6 +9,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.cli.OneNodeFixture;
 import io.kvorum.cli.data.RunningMember;
+import io.kvorum.cli.data.TimeoutOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.transfer.format.EntryVisitor;
 import io.kvorum.cli.transfer.format.Notices;
@@ -124,7 +125,8 @@ final class RecordsCheckTest extends OneNodeFixture {
   private void load(Runnable afterCheck, Runnable beforeEntries) {
     try (Source source = new SourceOptions().open(export.toString());
         RunningMember to =
-            RunningMember.reach(List.of(address), new TlsFiles().connector(), null)) {
+            RunningMember.reach(
+                List.of(address), new TlsFiles().connector(), TimeoutOption.DEFAULT, null)) {
       Consumer<EntryVisitor> file =
           visitor -> source.read("reading", 1 << 20, new Notices(), visitor);
       RecordsCheck check = new RecordsCheck(to, List.of("import", export.toString()), false, false);

@@ -38,6 +38,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +77,7 @@ public final class BackupKeeper extends ClusterBackup {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final long PRUNE_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long OLDEST_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final Duration SHORTEST_INTERVAL = Duration.ofMinutes(1);
 
@@ -113,6 +115,8 @@ public final class BackupKeeper extends ClusterBackup {
   // Why this node has resigned. It stays until all is kept again, or another node is the keeper.
   private volatile @Nullable KvException lastingProblem;
   private volatile long listNanos;
+  private @Nullable Path oldestManifest; // of the worker's thread
+  private long oldestNanos; // likewise
   private volatile @Nullable Worker pruning; // the newest
 
   // Confined to the worker.
@@ -492,21 +496,33 @@ public final class BackupKeeper extends ClusterBackup {
 
   /* Only for the diagnosis, so a failure is no problem of the backups. */
   private void readOldestIfDue() {
-    if (scheduler.nanos() - listNanos >= 0) {
+    if (scheduler.nanos() - listNanos >= 0 || isOldestGone()) {
       listNanos = scheduler.nanos() + PRUNE_NANOS;
+      oldestNanos = scheduler.nanos() + OLDEST_NANOS;
       try {
         List<BackupManifest> backups = new ArrayList<>(new RestorePlan(folder).backups());
         if (RestorePoint.areIn(folder)) {
           backups.addAll(new RestorePlan(RestorePoint.ofFirst(folder)).backups());
         }
-        first
-            .age()
-            .setOldest(backups.stream().mapToLong(BackupManifest::timestamp).min().orElse(0));
+        Optional<BackupManifest> oldest =
+            backups.stream().min(Comparator.comparingLong(BackupManifest::timestamp));
+        oldestManifest =
+            oldest.map(found -> found.path().resolve(BackupManifest.FILE)).orElse(null);
+        first.age().setOldest(oldest.map(BackupManifest::timestamp).orElse(0L));
       } catch (IOException | KvException e) {
         LOG.debug("{}: cannot list the backups in {}", node, folder, e);
         first.age().setOldest(0);
       }
     }
+  }
+
+  /* Another process may prune. One request finds that out, while a listing reads all manifests. */
+  private boolean isOldestGone() {
+    if (oldestManifest == null || scheduler.nanos() - oldestNanos < 0) {
+      return false;
+    }
+    oldestNanos = scheduler.nanos() + OLDEST_NANOS;
+    return Files.notExists(oldestManifest);
   }
 
   /* In a thread of its own: verifying the oldest backup that stays may take hours. */

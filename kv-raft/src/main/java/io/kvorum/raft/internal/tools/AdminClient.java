@@ -66,9 +66,6 @@ public final class AdminClient implements AutoCloseable {
 
   private static final int MAX_ANSWER_BYTES = 1024 * 1024;
 
-  /** How long slow members are asked again: a first connection on a busy host takes seconds. */
-  private static final Duration SEARCH = Duration.ofSeconds(10);
-
   /** A replica that has found no answer in time still says why. */
   private static final Duration GRACE = Duration.ofSeconds(10);
 
@@ -76,6 +73,9 @@ public final class AdminClient implements AutoCloseable {
   private static final Duration DIAGNOSIS = Duration.ofSeconds(20);
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final CallProto CLUSTER_STATUS =
+      CallProto.newBuilder().setClusterStatus(true).build();
 
   private final List<String> addresses;
   private final Duration timeout;
@@ -368,8 +368,14 @@ public final class AdminClient implements AutoCloseable {
 
   /** That node's view of all nodes and groups, by name. */
   public Map<String, String> clusterStatus() {
-    return new LinkedHashMap<>(
-        replica().ask(CallProto.newBuilder().setClusterStatus(true)).getFactsMap());
+    return new LinkedHashMap<>(replica().ask(CLUSTER_STATUS.toBuilder()).getFactsMap());
+  }
+
+  /** The {@link #clusterStatus()} of the node at an address. */
+  public CompletableFuture<Map<String, String>> clusterStatus(String address) {
+    return CallEffect.READS
+        .call(first.links, address, CLUSTER_STATUS)
+        .thenApply(ResultProto::getFactsMap);
   }
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}; of the whole cluster, whatever the group. */
@@ -389,6 +395,7 @@ public final class AdminClient implements AutoCloseable {
    * @param isSharded of the groups with routes, also if the first group has none
    */
   public List<PrefixSize> sizes(byte[] prefix, boolean isSharded) {
+    var _ = first.contact(); // waits for a slow node
     ResultProto report =
         anyNode()
             .ask(
@@ -474,7 +481,8 @@ public final class AdminClient implements AutoCloseable {
   private RemoteReplica replica() {
     synchronized (mutex) {
       if (replica == null) {
-        replica = RemoteReplica.reach(addresses, view().links, network, scheduler);
+        replica =
+            RemoteReplica.reach(addresses, view().links, network, scheduler, timeout).replica();
       }
       return replica;
     }
@@ -489,7 +497,7 @@ public final class AdminClient implements AutoCloseable {
         return first;
       } else if (additional == null) {
         Map<String, String> report =
-            RemoteReplica.reach(addresses, first.links, network, scheduler).status();
+            RemoteReplica.reach(addresses, first.links, network, scheduler, timeout).report();
         additional =
             new View(GroupSettings.groupId(report.getOrDefault("cluster", ""), name), first);
       }
@@ -534,7 +542,7 @@ public final class AdminClient implements AutoCloseable {
 
     /** The first node that answers, beginning with the given addresses. */
     MembersReply contact() {
-      Deadline search = scheduler.deadline(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
+      Deadline search = scheduler.deadline(timeout);
       while (true) {
         Optional<MembersReply> reply = Blocking.join(cache.askFirst());
         if (reply.isPresent()) {

@@ -102,8 +102,14 @@ public final class Jobs {
    * attempts come first. Takes one read for each as the stream is consumed.
    */
   public Stream<JobEntry> failing() {
+    return failingAfter(0);
+  }
+
+  /** As {@link #failing}, without the first jobs, which take no reads. */
+  public Stream<JobEntry> failingAfter(long skipped) {
     JobReader snapshot = snapshot();
     return findFailing(snapshot)
+        .skip(skipped)
         .map(job -> snapshot.describe(List.of(job), queue.nowMillis()).get(0));
   }
 

@@ -32,7 +32,9 @@ public enum CallEffect {
         .call(address, new PeerRequest.Call(call))
         .thenApply(response -> {
           if (response.failure().isPresent()) {
-            throw lost(address + " does not answer: " + response.why(), response.cause());
+            boolean isDenied = response.cause() instanceof NeverSentException.AccessDenied;
+            String what = isDenied ? " refuses this process: " : " does not answer: ";
+            throw lost(address + what + response.why(), response.cause());
           }
           return response.orThrow(refused -> refusal(address, refused)).result();
         });

@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.client.remote;
 
 import io.kvorum.raft.internal.net.rpc.Network;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.nio.channels.UnresolvedAddressException;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
@@ -24,7 +24,7 @@ public final class TlsHint {
       if (cause instanceof ConnectException
           || cause instanceof NoRouteToHostException
           || cause instanceof UnresolvedAddressException
-          || Status.fromThrowable(cause).getCode() == Status.Code.PERMISSION_DENIED) {
+          || PeerLinks.isSilence(cause)) {
         return "";
       }
       wasClosed |=

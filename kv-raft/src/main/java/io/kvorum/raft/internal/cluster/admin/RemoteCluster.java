@@ -19,7 +19,7 @@ import io.kvorum.raft.internal.client.remote.ClientContext;
 import io.kvorum.raft.internal.client.remote.KnownCluster;
 import io.kvorum.raft.internal.client.remote.RemoteGroup;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
-import io.kvorum.raft.internal.client.remote.TlsHint;
+import io.kvorum.raft.internal.client.remote.RemoteReplica.Contact;
 import io.kvorum.raft.internal.client.txn.StoreId;
 import io.kvorum.raft.internal.cluster.shard.CatalogRoutes;
 import io.kvorum.raft.internal.group.blob.LocalBlobs;
@@ -81,13 +81,6 @@ public final class RemoteCluster implements AutoCloseable {
 
   /** Longer than every backoff, so that each call that waits for a retry learns of the close. */
   private static final long LAST_RETRIES_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
-  /**
-   * The node that a command talks to.
-   *
-   * @param askedNanos when it was asked for the report
-   */
-  private record Contact(String address, Map<String, String> report, long askedNanos) {}
 
   /** The settings, with the connections and the timer that may be in use already. */
   private record Start(
@@ -212,7 +205,9 @@ public final class RemoteCluster implements AutoCloseable {
                 scheduler);
     Start start = begin(settings.apply(Map.of()));
     try {
-      Contact contact = contact(start);
+      Contact contact =
+          RemoteReplica.reach(
+              seeds, start.links(), start.settings().network(), start.scheduler(), timeout);
       return new Start(
           start.id(), settings.apply(contact.report()), start.scheduler(), start.links(), contact);
     } catch (RuntimeException | Error e) {
@@ -220,20 +215,6 @@ public final class RemoteCluster implements AutoCloseable {
       start.scheduler().close();
       throw e;
     }
-  }
-
-  private static Contact contact(Start start) {
-    List<String> silent = new ArrayList<>();
-    for (String address : start.settings().seeds()) {
-      try {
-        long asked = start.scheduler().nanos();
-        return new Contact(
-            address, new RemoteReplica(address, start.links(), start.scheduler()).status(), asked);
-      } catch (UnavailableException e) {
-        silent.add(e.getMessage() + TlsHint.of(start.settings().network(), e));
-      }
-    }
-    throw new UnavailableException(String.join("; ", silent), null);
   }
 
   /* A service needs its seeds only to find a leader. A command may reach no other address. */
@@ -317,11 +298,13 @@ public final class RemoteCluster implements AutoCloseable {
    */
   public RemoteReplica replica(@Nullable String group) {
     if (group == null && contact != null) {
-      return new RemoteReplica(contact, links, scheduler);
+      return new RemoteReplica(contact, links, scheduler, settings.timeout());
     }
     PeerLinks ofGroup =
         group == null ? links : links.inGroup(GroupSettings.groupId(cluster, group), Map::of);
-    return RemoteReplica.reach(settings.seeds(), ofGroup, settings.network(), scheduler);
+    return RemoteReplica.reach(
+            settings.seeds(), ofGroup, settings.network(), scheduler, settings.timeout())
+        .replica();
   }
 
   /**

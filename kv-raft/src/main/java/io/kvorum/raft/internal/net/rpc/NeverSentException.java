@@ -23,7 +23,7 @@ public sealed class NeverSentException extends IOException {
     }
   }
 
-  /** The peer's access rule has refused the check that precedes a client's requests. */
+  /** The peer does not admit this process: its user, or its certificate. */
   public static final class AccessDenied extends NeverSentException {
 
     private static final long serialVersionUID = 1L;

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.netty.channel.ConnectTimeoutException;
@@ -71,6 +72,7 @@ final class PeerLink {
   private @Nullable Connection current;
   private long retryAtNanos;
   private @Nullable String problem;
+  private @Nullable Throwable failure; // of the last connection
   private @Nullable String end;
 
   /**
@@ -252,7 +254,7 @@ final class PeerLink {
       failed(connection, cause);
       throw new CompletionException(
           hadNoConnection(cause)
-              ? new NeverSentException(peer + " could not be reached: " + reason(cause), cause)
+              ? neverSent(cause)
               : cause); // a NeverSentException too, of a stream that had ended
     }
 
@@ -306,8 +308,8 @@ final class PeerLink {
         throw new NeverSentException(end, null);
       }
       if (current == null) {
-        if (problem != null && ticker.nanos() - retryAtNanos < 0) {
-          throw new NeverSentException(peer + " could not be reached: " + problem, null);
+        if (failure != null && ticker.nanos() - retryAtNanos < 0) {
+          throw neverSent(failure);
         }
         current = new Connection();
       }
@@ -323,16 +325,34 @@ final class PeerLink {
       current = null;
       retryAtNanos = ticker.nanos() + PAUSE_NANOS;
       problem = reason(cause);
+      failure = cause;
     }
     connection.line.fail(cause);
   }
 
+  private NeverSentException neverSent(Throwable cause) {
+    return isDenied(cause)
+        ? new NeverSentException.AccessDenied(reason(cause))
+        : new NeverSentException(peer + " could not be reached: " + reason(cause), cause);
+  }
+
+  /* A port refuses a stream before it reads a request. */
+  private static boolean isDenied(Throwable error) {
+    return Status.fromThrowable(error).getCode() == Status.Code.PERMISSION_DENIED;
+  }
+
   private static boolean hadNoConnection(Throwable error) {
-    return find(error, ConnectException.class) != null
+    return isDenied(error)
+        || find(error, ConnectException.class) != null
         || find(error, NoRouteToHostException.class) != null
         || find(error, UnresolvedAddressException.class) != null
         || find(error, NotSslRecordException.class) != null
         || find(error, SSLHandshakeException.class) != null;
+  }
+
+  static boolean isSilence(Throwable error) {
+    return find(error, ConnectTimeoutException.class) != null
+        || find(error, TimeoutException.class) != null;
   }
 
   /* The reason for people; equal errors give equal text. */
@@ -340,12 +360,13 @@ final class PeerLink {
     CertificateException distrust = find(error, CertificateException.class);
     if (distrust != null) {
       return String.valueOf(distrust.getMessage());
+    } else if (isDenied(error)) {
+      return String.valueOf(Status.fromThrowable(error).getDescription());
     } else if (find(error, UnresolvedAddressException.class) != null) {
       return "unknown host " + host;
     } else if (find(error, NoRouteToHostException.class) != null) {
       return "no route to " + host;
-    } else if (find(error, ConnectTimeoutException.class) != null
-        || find(error, TimeoutException.class) != null) {
+    } else if (isSilence(error)) {
       return "no answer";
     } else if (find(error, ConnectException.class) != null) {
       return "connection refused";

@@ -214,6 +214,11 @@ public final class PeerLinks implements Peers, AutoCloseable {
     return link == null || link.needsProbe();
   }
 
+  /** Whether a request has failed only because time ran out, so that the peer may just be slow. */
+  public static boolean isSilence(Throwable error) {
+    return PeerLink.isSilence(error);
+  }
+
   /** Whether a long request of any group may still be on a slow link. */
   public boolean isSending() {
     return shared.values().stream().anyMatch(PeerLink::isSending);
