@@ -64,7 +64,8 @@ final class LocksCommandTest {
                 "job\tn1\t" + PROCESS);
         assertThat(lease.leader("chief")).contains("ann");
       }
-      assertThat(kv.scan(LockKeys.ALL, 9)).noneMatch(left -> LockKeys.claimOfOrigin(left.key()) != null);
+      assertThat(kv.scan(LockKeys.ALL, 9))
+          .noneMatch(left -> LockKeys.claimOfOrigin(left.key()) != null);
     }
   }
 

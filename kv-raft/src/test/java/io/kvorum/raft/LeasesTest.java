@@ -99,7 +99,7 @@ class LeasesTest {
     try (Lease wrapped = Lease.open(kv.guardedBy(tx -> {}), Lease.LONGEST)) {
       HeldLock lock = lease.lock("job", PATIENCE);
       CompletableFuture<HeldLock> next = wrapped.lockAsync("job", PATIENCE);
-      await().atMost(PATIENCE).until(() -> kv.scan(LockKeys.ALL, 9).size() == 2);
+      await().atMost(PATIENCE).until(() -> kv.scan(LockKeys.TICKETS, 9).size() == 1);
       lock.close();
       assertThat(next.join().token()).isGreaterThan(lock.token());
     }
