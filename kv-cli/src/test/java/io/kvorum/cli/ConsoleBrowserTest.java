@@ -359,7 +359,8 @@ final class ConsoleBrowserTest {
               assertThat(String.join(" ", page.texts("#nodes td, #nodes figcaption")))
                   .containsPattern("silent learner lag \\d{3} .*in entries\\d{3}"));
       String[] holders = {"candidate-7 " + ofLeader, "n2 " + ofN2, "n4 " + ofN4};
-      page.sees("#locks", holders).screenshot("frozen-learner");
+      page.sees("#locks", holders).resize(Browser.NARROW).run("scrollTo(0, 900)");
+      page.screenshot("frozen-learner");
       page.press("Cluster").submit("prefix", "").sees("#locks", holders).screenshot("node-locks");
       cluster.resume("n4");
 

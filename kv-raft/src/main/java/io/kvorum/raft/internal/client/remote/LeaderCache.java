@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
+import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
@@ -200,7 +201,7 @@ public final class LeaderCache {
   /** Whether the last question to some node has timed out. */
   public boolean hasTimeout() {
     return errors.values().stream()
-        .anyMatch(problem -> problem.failure() instanceof TimeoutException);
+        .anyMatch(problem -> problem.failure() != null && PeerLinks.isSilence(problem.failure()));
   }
 
   /**
