@@ -556,6 +556,7 @@ public final class AdminClient implements AutoCloseable {
                   .collect(Collectors.joining(", ", "no member of a group answers at ", "")),
               null);
         }
+        scheduler.pause(POLL_NANOS, "while waiting for a node");
       }
     }
 

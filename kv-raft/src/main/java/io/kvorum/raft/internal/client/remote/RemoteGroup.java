@@ -234,8 +234,11 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         (why, cause) -> new UnavailableException(absence().orElse(why), cause);
     while (knownMembers().isEmpty()) {
       var _ = Waiting.until(deadline, leaderCache.askFirst(), none);
-      if (knownMembers().isEmpty() && (deadline.hasPassed() || !leaderCache.hasTimeout())) {
-        throw none.apply("no member of the group is known", null);
+      if (knownMembers().isEmpty()) {
+        if (deadline.hasPassed() || !leaderCache.hasTimeout()) {
+          throw none.apply("no member of the group is known", null);
+        }
+        scheduler.pause(RemoteReplica.RETRY_NANOS, "while waiting for a node");
       }
     }
     return knownMembers();

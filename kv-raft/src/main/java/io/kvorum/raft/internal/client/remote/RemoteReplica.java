@@ -36,7 +36,7 @@ public final class RemoteReplica {
   private static final long KEEP_SECONDS = 20;
 
   /** Longer than the pause of a link after a failure. */
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final String member;
   private final Peers links;
