@@ -53,6 +53,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -525,12 +526,14 @@ public final class AdminClient implements AutoCloseable {
       return nodes;
     }
 
-    /* A failure becomes a refusal whose words tell the operator what to do. */
+    /* A failure other than silence becomes a refusal whose words tell the operator what to do. */
     private CompletableFuture<PeerAnswer> askMembers(String node, PeerRequest request) {
       return new MemberLookup(links, scheduler, timeout.toMillis())
           .ask(node)
           .thenApply(response -> {
-            if (response.failure().isPresent()) {
+            if (response.failure().filter(PeerLinks::isSilence).isPresent()) {
+              throw new CompletionException(response.cause());
+            } else if (response.failure().isPresent()) {
               return unavailable(response.why() + TlsHint.of(network, response.cause()));
             }
             return response
