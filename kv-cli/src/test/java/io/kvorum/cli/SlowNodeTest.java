@@ -43,7 +43,7 @@ final class SlowNodeTest {
               .toList();
 
       // It outlasts the few seconds after which a silent connection is given up.
-      Run hasty = run("get k --timeout=15" + at);
+      Run hasty = run("get k --timeout=10" + at);
       assertThat(hasty.code()).isEqualTo(2);
       assertThat(hasty.err()).contains("no answer", "--timeout").doesNotContain("TLS");
       assertThat(patient).noneMatch(CompletableFuture::isDone);
