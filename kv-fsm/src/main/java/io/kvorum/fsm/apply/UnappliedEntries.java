@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.EndingValues;
 import io.kvorum.fsm.interpret.Footprint;
 import io.kvorum.fsm.interpret.ReadKeys;
@@ -61,6 +62,7 @@ public final class UnappliedEntries {
   private static final class Noted {
     final LogPosition position;
     private final ByteString logData;
+    private final ShortLock lock = new ShortLock();
     private volatile @Nullable Footprint footprint;
 
     Noted(LogPosition position, ByteString logData) {
@@ -78,17 +80,19 @@ public final class UnappliedEntries {
       return decode();
     }
 
-    private synchronized Footprint decode() {
-      Footprint known = footprint;
-      if (known == null) {
-        try {
-          known = Footprint.of(Commands.decode(logData));
-        } catch (KvException | InvalidArgumentException e) { // the apply refuses it, or stops
-          known = Footprint.EVERYTHING;
+    private Footprint decode() {
+      try (var _ = lock.hold()) {
+        Footprint known = footprint;
+        if (known == null) {
+          try {
+            known = Footprint.of(Commands.decode(logData));
+          } catch (KvException | InvalidArgumentException e) { // the apply refuses it, or stops
+            known = Footprint.EVERYTHING;
+          }
+          footprint = known;
         }
-        footprint = known;
+        return known;
       }
-      return known;
     }
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.VersionBytes;
 import java.util.ArrayList;
@@ -54,10 +55,11 @@ final class RangeCounts {
   /** A walk that hears of more written keys leaves no further blocks. */
   private static final int MAX_HEARD_BYTES = 1 << 20;
 
+  private final ShortLock lock = new ShortLock();
   private final long maxBytes;
   private final int blockKeys;
 
-  // Changed under the lock of this object.
+  // Changed under lock object.
   private final BlockMap blocks = new BlockMap();
   private final BlockMap edges = new BlockMap();
   private final List<Walk> walks = new ArrayList<>();
@@ -94,7 +96,7 @@ final class RangeCounts {
     if (lower.keys() + upper.keys() > blockKeys / 2) {
       return null;
     }
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (!blocks.holds(lower) || !blocks.holds(upper)) {
         return null;
       }
@@ -105,20 +107,24 @@ final class RangeCounts {
   }
 
   /** Announces a walk within a range. Its view must be taken afterwards. */
-  synchronized Walk beginWalk(KeyRange range) {
-    Walk walk = new Walk(range);
-    walks.add(walk);
-    return walk;
+  Walk beginWalk(KeyRange range) {
+    try (var _ = lock.hold()) {
+      Walk walk = new Walk(range);
+      walks.add(walk);
+      return walk;
+    }
   }
 
   /** Whether a walk is counting the block that begins at a bound, and will go on behind it. */
-  synchronized boolean isWalkedFrom(byte[] bound, boolean reverse) {
-    for (Walk walk : walks) {
-      if (walk.isReverse == reverse && Arrays.equals(walk.position, bound)) {
-        return true;
+  boolean isWalkedFrom(byte[] bound, boolean reverse) {
+    try (var _ = lock.hold()) {
+      for (Walk walk : walks) {
+        if (walk.isReverse == reverse && Arrays.equals(walk.position, bound)) {
+          return true;
+        }
       }
+      return false;
     }
-    return false;
   }
 
   /** Gives the walk at a bound time to get ahead. Ends early when a walk stops. */
@@ -136,22 +142,23 @@ final class RangeCounts {
    *
    * @param publishedTs the last commit before the batch
    */
-  synchronized void written(
-      Collection<PendingVersions> keys, List<PrefixDelete> deletes, long publishedTs) {
-    if (bytes() == 0 && walks.isEmpty()) {
-      return;
-    }
-    for (PrefixDelete delete : deletes) {
-      KeyRange range = KeyRange.prefix(delete.prefix());
-      blocks.dropOverlapping(delete.prefix(), range.end());
-      edges.dropOverlapping(delete.prefix(), range.end());
-      walks.removeIf(walk -> !walk.range.intersection(range).isEmpty());
-    }
-    for (PendingVersions versions : keys) {
-      if (versions.isWritten()) {
-        walks.removeIf(walk -> !walk.hears(versions));
-        adjust(blocks, versions, publishedTs);
-        adjust(edges, versions, publishedTs);
+  void written(Collection<PendingVersions> keys, List<PrefixDelete> deletes, long publishedTs) {
+    try (var _ = lock.hold()) {
+      if (bytes() == 0 && walks.isEmpty()) {
+        return;
+      }
+      for (PrefixDelete delete : deletes) {
+        KeyRange range = KeyRange.prefix(delete.prefix());
+        blocks.dropOverlapping(delete.prefix(), range.end());
+        edges.dropOverlapping(delete.prefix(), range.end());
+        walks.removeIf(walk -> !walk.range.intersection(range).isEmpty());
+      }
+      for (PendingVersions versions : keys) {
+        if (versions.isWritten()) {
+          walks.removeIf(walk -> !walk.hears(versions));
+          adjust(blocks, versions, publishedTs);
+          adjust(edges, versions, publishedTs);
+        }
       }
     }
   }
@@ -172,13 +179,17 @@ final class RangeCounts {
     return VersionBytes.commitTs(Objects.requireNonNull(versions.newest()));
   }
 
-  synchronized long bytes() {
-    return blocks.bytes() + edges.bytes();
+  long bytes() {
+    try (var _ = lock.hold()) {
+      return blocks.bytes() + edges.bytes();
+    }
   }
 
-  synchronized void release() {
-    blocks.dropOverlapping(new byte[0], null);
-    edges.dropOverlapping(new byte[0], null);
+  void release() {
+    try (var _ = lock.hold()) {
+      blocks.dropOverlapping(new byte[0], null);
+      edges.dropOverlapping(new byte[0], null);
+    }
   }
 
   /** A walk that may leave blocks. */
@@ -198,7 +209,7 @@ final class RangeCounts {
 
     /** Remembers a count. The view has no version of these keys above {@code state.since()}. */
     void counted(byte[] from, byte[] to, CountedBlock.State state, boolean isEdge) {
-      synchronized (RangeCounts.this) {
+      try (var _ = lock.hold()) {
         if (walks.contains(this) && written.subSet(from, to).isEmpty()) {
           long lastWriteTs = Math.max(state.since(), lastValueTs);
           (isEdge ? edges : blocks).put(new CountedBlock(from, to, state, lastWriteTs));
@@ -211,7 +222,7 @@ final class RangeCounts {
 
     /** Takes on the block behind a bound, unless another walk has counted it or is doing so. */
     boolean goesOnFrom(byte[] bound, boolean reverse) {
-      synchronized (RangeCounts.this) {
+      try (var _ = lock.hold()) {
         Iterator<CountedBlock> ahead = beyond(bound, reverse);
         CountedBlock next = ahead.hasNext() ? ahead.next() : null;
         if (isWalkedFrom(bound, reverse)
@@ -226,7 +237,7 @@ final class RangeCounts {
 
     /** Says that it takes on no further block for now. */
     void stops() {
-      synchronized (RangeCounts.this) {
+      try (var _ = lock.hold()) {
         if (position != null) {
           position = null;
           nextStop.countDown();
@@ -249,7 +260,7 @@ final class RangeCounts {
 
     @Override
     public void close() {
-      synchronized (RangeCounts.this) {
+      try (var _ = lock.hold()) {
         stops();
         walks.remove(this);
       }

@@ -4,6 +4,7 @@ package io.kvorum.store.rocks;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.internal.RecordPage;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.range.Ranges;
 import java.util.List;
 import java.util.NavigableMap;
@@ -18,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordTail {
 
+  private final ShortLock lock = new ShortLock();
   private final long capacity;
 
-  // guarded by this
+  // guarded by lock
   private final SizedRecords records = new SizedRecords();
   private @Nullable KeyRange covered;
   private long writes;
@@ -33,30 +35,36 @@ final class RecordTail {
   }
 
   /** The first records of a range that is not empty; null if only the database can tell. */
-  synchronized @Nullable RecordPage read(KeyRange range, RecordPage.Builder page) {
-    if (covered == null || !covered.intersection(range).equals(range)) {
-      return null;
-    }
-    for (KeyValue record : records.within(range)) {
-      if (!page.add(record)) {
-        return page.build(false);
+  @Nullable RecordPage read(KeyRange range, RecordPage.Builder page) {
+    try (var _ = lock.hold()) {
+      if (covered == null || !covered.intersection(range).equals(range)) {
+        return null;
       }
+      for (KeyValue record : records.within(range)) {
+        if (!page.add(record)) {
+          return page.build(false);
+        }
+      }
+      return page.build(true);
     }
-    return page.build(true);
   }
 
   /** To be asked before the read whose result goes to {@link #follow}. */
-  synchronized long writes() {
-    return writes;
+  long writes() {
+    try (var _ = lock.hold()) {
+      return writes;
+    }
   }
 
   /** Begins anew with all records of a range, unless a write has ended since they were read. */
-  synchronized void follow(KeyRange range, List<KeyValue> all, long writesBefore) {
-    if (writes == writesBefore) {
-      covered = range;
-      records.clear();
-      all.forEach(records::put);
-      evict(range);
+  void follow(KeyRange range, List<KeyValue> all, long writesBefore) {
+    try (var _ = lock.hold()) {
+      if (writes == writesBefore) {
+        covered = range;
+        records.clear();
+        all.forEach(records::put);
+        evict(range);
+      }
     }
   }
 
@@ -65,21 +73,24 @@ final class RecordTail {
    *
    * @param written an empty Optional is a delete; the tail takes the arrays
    */
-  synchronized void wasWritten(
-      List<KeyRange> deleted, NavigableMap<byte[], Optional<byte[]>> written) {
-    writes++;
-    KeyRange range = covered;
-    if (range == null) {
-      return;
+  void wasWritten(List<KeyRange> deleted, NavigableMap<byte[], Optional<byte[]>> written) {
+    try (var _ = lock.hold()) {
+      writes++;
+      KeyRange range = covered;
+      if (range == null) {
+        return;
+      }
+      records.apply(deleted, Ranges.within(written, range));
+      evict(range);
     }
-    records.apply(deleted, Ranges.within(written, range));
-    evict(range);
   }
 
   /** Gives the memory back. */
-  synchronized void release() {
-    covered = null;
-    records.clear();
+  void release() {
+    try (var _ = lock.hold()) {
+      covered = null;
+      records.clear();
+    }
   }
 
   private void evict(KeyRange range) {

@@ -3,6 +3,7 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
@@ -38,16 +39,17 @@ final class ResidentSpace {
   private record Write(
       List<KeyRange> deleted, Map<byte[], Optional<byte[]>> written, long sequenceBefore) {}
 
+  private final ShortLock lock = new ShortLock();
   private final Database db;
   private final KeyRange keys;
   private final long capacity;
 
   /** No write ends during a load. Taken before this object's lock, which never waits for a disk. */
-  private final Object loading = new Object();
+  private final ShortLock loading = new ShortLock();
 
   private volatile @Nullable Write underWay;
 
-  // guarded by this
+  // guarded by lock
   private SizedRecords records = new SizedRecords();
   private boolean isLoaded;
   private boolean isApplied; // the write under way
@@ -95,7 +97,7 @@ final class ResidentSpace {
       from.checkMayWait();
       load();
     }
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       Write write = underWay;
       if (isLoaded && write != null && !isApplied && db.latestSequence() > write.sequenceBefore()) {
         apply(write);
@@ -104,12 +106,14 @@ final class ResidentSpace {
     }
   }
 
-  private synchronized boolean needsLoad() {
-    return !isLoaded && deletesBeforeLoad <= 0;
+  private boolean needsLoad() {
+    try (var _ = lock.hold()) {
+      return !isLoaded && deletesBeforeLoad <= 0;
+    }
   }
 
   private void load() {
-    synchronized (loading) {
+    try (var _ = loading.hold()) {
       if (!needsLoad()) {
         return;
       }
@@ -125,10 +129,12 @@ final class ResidentSpace {
     }
   }
 
-  private synchronized void keepIfTheyFit(SizedRecords all) {
-    isLoaded = all.bytes() <= capacity;
-    deletesBeforeLoad = isLoaded ? 0 : all.count();
-    records = isLoaded ? all : new SizedRecords();
+  private void keepIfTheyFit(SizedRecords all) {
+    try (var _ = lock.hold()) {
+      isLoaded = all.bytes() <= capacity;
+      deletesBeforeLoad = isLoaded ? 0 : all.count();
+      records = isLoaded ? all : new SizedRecords();
+    }
   }
 
   /** The next write of the database has these changes. By the holder of the write mutex. */
@@ -149,8 +155,8 @@ final class ResidentSpace {
     if (write == null) {
       return;
     }
-    synchronized (loading) {
-      synchronized (this) {
+    try (var _ = loading.hold()) {
+      try (var _ = lock.hold()) {
         if (!isApplied) {
           apply(write);
         }
@@ -173,8 +179,10 @@ final class ResidentSpace {
   }
 
   /** Gives the memory back. */
-  synchronized void release() {
-    isLoaded = false;
-    records.clear();
+  void release() {
+    try (var _ = lock.hold()) {
+      isLoaded = false;
+      records.clear();
+    }
   }
 }

@@ -19,16 +19,17 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Unlike the JDK's pools and timers, this pool has only a monitor, whose holder
- * never waits.
+ * Implementation notes. Unlike the JDK's pools and timers, this pool has only a ShortLock, whose
+ * holder never waits.
  *
  * The idle threads are a stack, so a light load keeps few of them alive. One of them, the keeper,
- * sleeps until the first alarm. A thread is woken outside the monitor, which it needs next.
+ * sleeps until the first alarm. A thread is woken outside the lock, which it needs next.
  */
 
 /**
- * The library's pool of threads, and its timer. Adding or cancelling a task never parks, so the
- * caller may hold a monitor. Threads start on demand, and end when they are idle. Thread-safe.
+ * The library's pool of threads, and its timer. Adding or cancelling a task needs no free carrier,
+ * so the caller may hold a {@link ShortLock}. Threads start on demand, and end when they are idle.
+ * Thread-safe.
  */
 public class ThreadPool extends AbstractExecutorService {
 
@@ -40,11 +41,12 @@ public class ThreadPool extends AbstractExecutorService {
   /** The threads and tasks of a moment. {@code taken} counts all tasks that have left the queue. */
   public record Load(int threads, int busy, int queued, long taken) {}
 
+  private final ShortLock lock = new ShortLock();
   private final int size;
   private final ThreadFactory factory;
   private final CountDownLatch terminated = new CountDownLatch(1);
 
-  // guarded by this
+  // guarded by lock
   private final Deque<Runnable> queue = new ArrayDeque<>();
   private final TreeSet<Alarm> alarms = new TreeSet<>();
   private final Set<Thread> threads = new HashSet<>();
@@ -64,7 +66,7 @@ public class ThreadPool extends AbstractExecutorService {
   @Override
   public void execute(Runnable task) {
     Thread woken;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       woken = add(task);
     }
     LockSupport.unpark(woken);
@@ -73,7 +75,7 @@ public class ThreadPool extends AbstractExecutorService {
   /** Queues tasks in one step, so that a thread that is woken finds them all. */
   public void executeAll(List<Runnable> tasks) {
     List<@Nullable Thread> woken = new ArrayList<>(tasks.size());
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       tasks.forEach(task -> woken.add(add(task)));
     }
     woken.forEach(LockSupport::unpark);
@@ -95,7 +97,7 @@ public class ThreadPool extends AbstractExecutorService {
   public Future<?> schedule(Runnable task, long nanos) {
     Alarm alarm;
     Thread woken = null;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       refuseIfShutdown();
       startThread(size);
       long bounded = Math.min(Math.max(nanos, 0), Long.MAX_VALUE / 2);
@@ -117,9 +119,11 @@ public class ThreadPool extends AbstractExecutorService {
   }
 
   /** Starts a thread for each queued task, up to this number of threads. */
-  public synchronized void grow(int most) {
-    for (int left = Math.min(queue.size(), most - threads.size()); left > 0; left--) {
-      startThread(most);
+  public void grow(int most) {
+    try (var _ = lock.hold()) {
+      for (int left = Math.min(queue.size(), most - threads.size()); left > 0; left--) {
+        startThread(most);
+      }
     }
   }
 
@@ -142,7 +146,7 @@ public class ThreadPool extends AbstractExecutorService {
     try {
       while (runNext()) {}
     } finally {
-      synchronized (this) {
+      try (var _ = lock.hold()) {
         if (leave() && !(queue.isEmpty() && alarms.isEmpty())) {
           startThread(threads.size() + 1);
         }
@@ -159,7 +163,7 @@ public class ThreadPool extends AbstractExecutorService {
       Runnable task;
       Thread nextKeeper = null;
       long sleep = IDLE_NANOS;
-      synchronized (this) {
+      try (var _ = lock.hold()) {
         var _ = Thread.interrupted(); // it was meant for the last task
         if (hasSlept) {
           idle.remove(self);
@@ -212,43 +216,55 @@ public class ThreadPool extends AbstractExecutorService {
   }
 
   /** What the pool is doing now. */
-  public synchronized Load load() {
-    return new Load(threads.size(), threads.size() - idle.size(), queue.size(), taken);
+  public Load load() {
+    try (var _ = lock.hold()) {
+      return new Load(threads.size(), threads.size() - idle.size(), queue.size(), taken);
+    }
   }
 
   /** The threads that the pool has now. */
-  public synchronized List<Thread> threads() {
-    return List.copyOf(threads);
+  public List<Thread> threads() {
+    try (var _ = lock.hold()) {
+      return List.copyOf(threads);
+    }
   }
 
   /** Whether the calling thread is one of the pool's. */
-  public synchronized boolean isOwn() {
-    return threads.contains(Thread.currentThread());
+  public boolean isOwn() {
+    try (var _ = lock.hold()) {
+      return threads.contains(Thread.currentThread());
+    }
   }
 
   /** The tasks that are queued or due still run. */
   @Override
-  public synchronized void shutdown() {
-    isShutdown = true;
-    long now = System.nanoTime();
-    alarms.removeIf(alarm -> alarm.due - now > 0);
-    idle.forEach(LockSupport::unpark);
-    noteTermination();
+  public void shutdown() {
+    try (var _ = lock.hold()) {
+      isShutdown = true;
+      long now = System.nanoTime();
+      alarms.removeIf(alarm -> alarm.due - now > 0);
+      idle.forEach(LockSupport::unpark);
+      noteTermination();
+    }
   }
 
   @Override
-  public synchronized List<Runnable> shutdownNow() {
-    shutdown();
-    List<Runnable> dropped = List.copyOf(queue);
-    queue.clear();
-    alarms.clear();
-    threads.forEach(Thread::interrupt);
-    return dropped;
+  public List<Runnable> shutdownNow() {
+    try (var _ = lock.hold()) {
+      shutdown();
+      List<Runnable> dropped = List.copyOf(queue);
+      queue.clear();
+      alarms.clear();
+      threads.forEach(Thread::interrupt);
+      return dropped;
+    }
   }
 
   @Override
-  public synchronized boolean isShutdown() {
-    return isShutdown;
+  public boolean isShutdown() {
+    try (var _ = lock.hold()) {
+      return isShutdown;
+    }
   }
 
   @Override
@@ -279,7 +295,7 @@ public class ThreadPool extends AbstractExecutorService {
     @Override
     protected void done() {
       if (isCancelled()) {
-        synchronized (ThreadPool.this) {
+        try (var _ = lock.hold()) {
           alarms.remove(this);
         }
       }

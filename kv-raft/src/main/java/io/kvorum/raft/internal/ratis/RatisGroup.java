@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -65,6 +66,7 @@ public final class RatisGroup implements RaftGroup {
 
   private final RaftServer server;
   private final RaftServer.Division division;
+  private final Supplier<RaftConfiguration> members;
   private final RaftClientAsynchronousProtocol submissions;
   private final RaftServerAsynchronousProtocol questions;
   private final RaftGroupId group;
@@ -105,6 +107,7 @@ public final class RatisGroup implements RaftGroup {
     this.followers = followers;
     this.server = server;
     this.division = server.getDivision(group);
+    this.members = RatisInternals.membersOf(division);
     if (!(division instanceof RaftClientAsynchronousProtocol clients)
         || !(division instanceof RaftServerAsynchronousProtocol servers)) {
       throw new IOException(
@@ -300,7 +303,7 @@ public final class RatisGroup implements RaftGroup {
 
   @Override
   public Voters voters() {
-    RaftConfiguration now = division.getRaftConf();
+    RaftConfiguration now = members.get();
     KnownVoters known = knownVoters;
     if (known == null || !known.configuration().equals(now)) {
       known =
@@ -312,7 +315,7 @@ public final class RatisGroup implements RaftGroup {
 
   @Override
   public Configuration configuration() {
-    RaftConfiguration now = division.getRaftConf();
+    RaftConfiguration now = members.get();
     return new Configuration(
         now.getLogEntryIndex(),
         addresses(now.getCurrentPeers()),
@@ -339,7 +342,7 @@ public final class RatisGroup implements RaftGroup {
   @Override
   public CompletableFuture<Void> change(
       Configuration from, SortedMap<String, String> voters, SortedMap<String, String> learners) {
-    RaftConfiguration now = division.getRaftConf();
+    RaftConfiguration now = members.get();
     if (!addresses(now.getCurrentPeers()).equals(from.voters())
         || !addresses(now.getCurrentPeers(RaftPeerRole.LISTENER)).equals(from.learners())) {
       return CompletableFuture.failedFuture(

@@ -3,6 +3,8 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.File;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -21,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -81,6 +84,26 @@ final class RatisInternals {
 
   private static Object updaterOf(RaftServer.Division server) throws ReflectiveOperationException {
     return ((Supplier<?>) valueOf(valueOf(server, "state"), "stateMachineUpdater")).get();
+  }
+
+  /**
+   * Tells the members of a group. Ratis tells them under a monitor that its own threads need for
+   * each commit, so a virtual thread reads the field.
+   */
+  static Supplier<RaftConfiguration> membersOf(RaftServer.Division server) {
+    try {
+      Object manager = valueOf(valueOf(server, "state"), "configurationManager");
+      VarHandle current =
+          MethodHandles.privateLookupIn(manager.getClass(), MethodHandles.lookup())
+              .unreflectVarHandle(field(manager.getClass(), "currentConf"));
+      return () ->
+          Thread.currentThread().isVirtual()
+              ? (RaftConfiguration) current.getVolatile(manager)
+              : server.getRaftConf();
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("reads of virtual threads can hold writes up while all carriers are busy", e);
+      return server::getRaftConf;
+    }
   }
 
   /** The pool in which a server ends its appends. */

@@ -2,12 +2,14 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.internal.call.Backoff;
+import io.kvorum.api.internal.call.ShortLock;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,11 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderSignal {
 
+  private final ShortLock lock = new ShortLock();
   private final Scheduler scheduler;
   private final @Nullable LeaderSignal ofNode;
 
-  private final Set<Pause> pauses = new LinkedHashSet<>(); // guarded by this
-  private volatile long count; // written under this
+  private final Set<Pause> pauses = new LinkedHashSet<>(); // guarded by lock
+  private final AtomicLong count = new AtomicLong(); // changed under lock
 
   /**
    * @param ofNode gets this news too, for the calls that need several groups
@@ -35,14 +38,14 @@ public final class LeaderSignal {
 
   /** How often there was news. */
   public long count() {
-    return count;
+    return count.get();
   }
 
   /** Ends all pauses, the oldest first. Runs no task itself, so the caller may hold any lock. */
   public void announce() {
     List<Pause> ended;
-    synchronized (this) {
-      count = count + 1;
+    try (var _ = lock.hold()) {
+      count.incrementAndGet();
       ended = List.copyOf(pauses);
     }
     if (!ended.isEmpty()) {
@@ -58,10 +61,12 @@ public final class LeaderSignal {
    *
    * @return false if the scheduler is closed
    */
-  public synchronized boolean await(long seen, long nanos, Runnable task) {
-    Pause pause = new Pause(task);
-    pause.alarm = scheduler.after(seen == count ? nanos : 0, pause::end);
-    return pause.alarm != null && pauses.add(pause);
+  public boolean await(long seen, long nanos, Runnable task) {
+    try (var _ = lock.hold()) {
+      Pause pause = new Pause(task);
+      pause.alarm = scheduler.after(seen == count() ? nanos : 0, pause::end);
+      return pause.alarm != null && pauses.add(pause);
+    }
   }
 
   /** The same as a future, which also completes if the scheduler closes. */
@@ -74,20 +79,20 @@ public final class LeaderSignal {
   /** As {@link Scheduler#retry}, but news after that count ends the backoff. */
   public boolean retry(
       long seen, Backoff backoff, int retries, Deadline deadline, Runnable attempt) {
-    long nanos = seen == count ? scheduler.backoffNanos(backoff, retries) : 0;
+    long nanos = seen == count() ? scheduler.backoffNanos(backoff, retries) : 0;
     return deadline.remainingNanos() > nanos && await(seen, nanos, attempt);
   }
 
   private final class Pause {
     private final Runnable task;
-    @Nullable Future<?> alarm; // guarded by LeaderSignal.this
+    @Nullable Future<?> alarm; // guarded by lock
 
     Pause(Runnable task) {
       this.task = task;
     }
 
     void end() {
-      synchronized (LeaderSignal.this) {
+      try (var _ = lock.hold()) {
         if (!pauses.remove(this) || alarm == null) {
           return;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.ShortLock;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -34,9 +35,10 @@ public final class OpenCalls<T extends OpenCalls.Call> {
     protected abstract void expire();
   }
 
+  private final ShortLock lock = new ShortLock();
   private final Scheduler scheduler;
 
-  // guarded by this
+  // guarded by lock
   private @Nullable Call newest;
   private @Nullable Future<?> alarm;
   private long alarmDue;
@@ -46,49 +48,57 @@ public final class OpenCalls<T extends OpenCalls.Call> {
   }
 
   /** Adds a call that expires after the given time, unless it is removed before. */
-  public synchronized void add(T call, long nanos) {
-    call.due = scheduler.nanos() + nanos;
-    call.next = newest;
-    if (newest != null) {
-      newest.previous = call;
-    }
-    newest = call;
-    if (alarm == null || call.due - alarmDue < 0) {
-      setAlarm(call.due, nanos);
+  public void add(T call, long nanos) {
+    try (var _ = lock.hold()) {
+      call.due = scheduler.nanos() + nanos;
+      call.next = newest;
+      if (newest != null) {
+        newest.previous = call;
+      }
+      newest = call;
+      if (alarm == null || call.due - alarmDue < 0) {
+        setAlarm(call.due, nanos);
+      }
     }
   }
 
   /** Removes a call, if it is still here. */
   @SuppressWarnings("ReferenceEquality")
-  public synchronized void remove(T call) {
-    if (call.previous != null) {
-      call.previous.next = call.next;
-    } else if (newest == call) {
-      newest = call.next;
-    } else {
-      return;
+  public void remove(T call) {
+    try (var _ = lock.hold()) {
+      if (call.previous != null) {
+        call.previous.next = call.next;
+      } else if (newest == call) {
+        newest = call.next;
+      } else {
+        return;
+      }
+      if (call.next != null) {
+        call.next.previous = call.previous;
+      }
+      call.previous = null;
+      call.next = null;
     }
-    if (call.next != null) {
-      call.next.previous = call.previous;
-    }
-    call.previous = null;
-    call.next = null;
   }
 
   /** Whether no call is under way. */
-  public synchronized boolean isEmpty() {
-    return newest == null;
+  public boolean isEmpty() {
+    try (var _ = lock.hold()) {
+      return newest == null;
+    }
   }
 
   /** The calls that are under way now, the oldest first. */
   @SuppressWarnings("unchecked") // only add links a call
-  public synchronized List<T> all() {
-    List<T> all = new ArrayList<>();
-    for (Call call = newest; call != null; call = call.next) {
-      all.add((T) call);
+  public List<T> all() {
+    try (var _ = lock.hold()) {
+      List<T> all = new ArrayList<>();
+      for (Call call = newest; call != null; call = call.next) {
+        all.add((T) call);
+      }
+      Collections.reverse(all);
+      return all;
     }
-    Collections.reverse(all);
-    return all;
   }
 
   private void setAlarm(long due, long nanos) {
@@ -109,24 +119,26 @@ public final class OpenCalls<T extends OpenCalls.Call> {
     }
   }
 
-  private synchronized List<T> takeExpired() {
-    long now = scheduler.nanos();
-    long soonest = Long.MAX_VALUE;
-    List<T> expired = new ArrayList<>();
-    for (T call : all()) {
-      if (call.due - now <= 0) {
-        remove(call);
-        expired.add(call);
-      } else {
-        soonest = Math.min(soonest, call.due - now);
+  private List<T> takeExpired() {
+    try (var _ = lock.hold()) {
+      long now = scheduler.nanos();
+      long soonest = Long.MAX_VALUE;
+      List<T> expired = new ArrayList<>();
+      for (T call : all()) {
+        if (call.due - now <= 0) {
+          remove(call);
+          expired.add(call);
+        } else {
+          soonest = Math.min(soonest, call.due - now);
+        }
       }
+      if (newest != null) {
+        long nanos = Math.max(soonest, PAUSE_NANOS);
+        setAlarm(now + nanos, nanos);
+      } else {
+        alarm = null;
+      }
+      return expired;
     }
-    if (newest != null) {
-      long nanos = Math.max(soonest, PAUSE_NANOS);
-      setAlarm(now + nanos, nanos);
-    } else {
-      alarm = null;
-    }
-    return expired;
   }
 }

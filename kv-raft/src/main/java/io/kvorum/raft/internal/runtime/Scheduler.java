@@ -7,6 +7,7 @@ import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.ThreadPool;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -64,7 +65,8 @@ public final class Scheduler implements Ticker, AutoCloseable {
   private final TaskFailures failures;
   private final @Nullable ClassLoader loader; // null: this scheduler belongs to no node
   private final UserThreads upkeep;
-  private final boolean ownsUpkeep;
+  private final UserThreads relay;
+  private final boolean ownsPools;
   private final Runnable end;
   private final LeaderSignal leaderSignal;
   private volatile boolean closed;
@@ -105,7 +107,11 @@ public final class Scheduler implements Ticker, AutoCloseable {
         shared != null
             ? shared.upkeep
             : new UserThreads("kvorum-" + node + "-upkeep", 1, CallThreads.MOST, this);
-    this.ownsUpkeep = shared == null;
+    this.relay =
+        shared != null
+            ? shared.relay
+            : new UserThreads("kvorum-" + node + "-relay", 1, CallThreads.MOST, this);
+    this.ownsPools = shared == null;
     this.end = end;
     this.leaderSignal = new LeaderSignal(this, shared == null ? null : shared.leaderSignal);
   }
@@ -270,19 +276,40 @@ public final class Scheduler implements Ticker, AutoCloseable {
 
   /**
    * Runs a task that may wait for a disk, or for a monitor of Ratis: in this thread, unless it is
-   * an event loop or a virtual thread. After a wait, a virtual thread needs a free carrier, and the
-   * node's own threads would wait behind it.
+   * an event loop or {@linkplain #offCarrier a virtual thread}.
    */
   public void offEventLoop(Runnable task) {
-    if (isOnEventLoop() || Thread.currentThread().isVirtual()) {
-      try {
-        upkeep.execute(task);
-        return;
-      } catch (RejectedExecutionException ended) {
-        // The task finds its group closed, and fails its calls.
-      }
+    if (isOnEventLoop()) {
+      runOn(upkeep, task);
+    } else {
+      offCarrier(task);
     }
-    task.run();
+  }
+
+  /**
+   * Runs a task that takes a monitor of the node or of a library: in this thread, unless it is a
+   * virtual thread. After a wait, that needs a free carrier, and the node's own threads would wait
+   * behind it.
+   */
+  public void offCarrier(Runnable task) {
+    if (Thread.currentThread().isVirtual()) {
+      relay(task);
+    } else {
+      task.run();
+    }
+  }
+
+  /** Runs a short task in a thread of the node. */
+  void relay(Runnable task) {
+    runOn(relay, task);
+  }
+
+  private static void runOn(Executor threads, Runnable task) {
+    try {
+      threads.execute(task);
+    } catch (RejectedExecutionException ended) {
+      task.run(); // it finds its group closed, and fails its calls
+    }
   }
 
   /** Runs a task once the time has passed, unless this scheduler is closed before. */
@@ -390,8 +417,9 @@ public final class Scheduler implements Ticker, AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    if (ownsUpkeep) {
+    if (ownsPools) {
       upkeep.end();
+      relay.end();
     }
     end.run();
   }

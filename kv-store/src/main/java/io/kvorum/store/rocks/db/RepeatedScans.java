@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import io.kvorum.api.internal.call.ShortLock;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -55,9 +56,10 @@ final class RepeatedScans {
 
   private record Run(Head head, LongSupplier bytes, long granted, long number) {}
 
+  private final ShortLock lock = new ShortLock();
   private final long maxBytes;
 
-  // Guarded by this.
+  // Guarded by lock.
   private final Deque<Run> lastRuns = new ArrayDeque<>(); // one for each scan, the oldest first
   private long runs;
 
@@ -71,16 +73,18 @@ final class RepeatedScans {
    * @param bytes how much it has read; asked when it is repeated
    * @return how many further bytes it may add to a full cache
    */
-  synchronized long grant(Head head, LongSupplier bytes) {
-    Run last = take(head);
-    long wanted = last == null ? 0 : last.bytes().getAsLong();
-    long room = last == null ? 0 : roomSince(last);
-    long granted = wanted / 2 <= room ? Math.min(wanted, room) : 0;
-    if (lastRuns.size() == MAX_SCANS) {
-      lastRuns.removeFirst();
+  long grant(Head head, LongSupplier bytes) {
+    try (var _ = lock.hold()) {
+      Run last = take(head);
+      long wanted = last == null ? 0 : last.bytes().getAsLong();
+      long room = last == null ? 0 : roomSince(last);
+      long granted = wanted / 2 <= room ? Math.min(wanted, room) : 0;
+      if (lastRuns.size() == MAX_SCANS) {
+        lastRuns.removeFirst();
+      }
+      lastRuns.addLast(new Run(head, bytes, granted, ++runs));
+      return granted;
     }
-    lastRuns.addLast(new Run(head, bytes, granted, ++runs));
-    return granted;
   }
 
   private @Nullable Run take(Head head) {

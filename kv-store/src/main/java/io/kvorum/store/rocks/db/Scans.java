@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.store.rocks.db.RepeatedScans.Head;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -60,12 +61,13 @@ final class Scans {
     long grantedBytes;
   }
 
+  private final ShortLock lock = new ShortLock();
   private final Object database = new Object(); // stands for it, and keeps none of its memory alive
   private final CacheTraffic traffic;
   private final RepeatedScans repeated;
   private final long longBytes;
 
-  // Guarded by this.
+  // Guarded by lock.
   private final List<End> ends = new ArrayList<>();
   private long evictedPriority;
 
@@ -80,25 +82,29 @@ final class Scans {
     return new Page(from, to, traffic.isFull() ? takeEnd(from, to) : new Scan());
   }
 
-  private synchronized Scan takeEnd(byte[] from, byte[] to) {
-    for (Iterator<End> all = ends.iterator(); all.hasNext(); ) {
-      End end = all.next();
-      if (end.isContinuedBy(from, to)) {
-        all.remove();
-        return end.scan();
+  private Scan takeEnd(byte[] from, byte[] to) {
+    try (var _ = lock.hold()) {
+      for (Iterator<End> all = ends.iterator(); all.hasNext(); ) {
+        End end = all.next();
+        if (end.isContinuedBy(from, to)) {
+          all.remove();
+          return end.scan();
+        }
       }
+      return new Scan();
     }
-    return new Scan();
   }
 
-  private synchronized void addEnd(byte[] start, byte[] last, boolean reverse, Scan scan) {
-    if (ends.size() == MAX_ENDS) {
-      End least = Collections.min(ends, Comparator.comparingLong(End::priority));
-      ends.remove(least);
-      evictedPriority = least.priority();
+  private void addEnd(byte[] start, byte[] last, boolean reverse, Scan scan) {
+    try (var _ = lock.hold()) {
+      if (ends.size() == MAX_ENDS) {
+        End least = Collections.min(ends, Comparator.comparingLong(End::priority));
+        ends.remove(least);
+        evictedPriority = least.priority();
+      }
+      long worth = Math.min(scan.bytes.get(), longBytes);
+      ends.add(new End(start, last, reverse, scan, evictedPriority + worth));
     }
-    long worth = Math.min(scan.bytes.get(), longBytes);
-    ends.add(new End(start, last, reverse, scan, evictedPriority + worth));
   }
 
   /** The part of a scan that one iterator reads. One thread at a time. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import io.kvorum.api.internal.call.ShortLock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -39,7 +40,9 @@ public final class SkippedDeletes {
    */
   public record Range(byte[] from, byte[] to, long steps, long dueAt) {}
 
-  /** They do not overlap. The range that was met last stands last. Guarded by this. */
+  private final ShortLock lock = new ShortLock();
+
+  /** They do not overlap. The range that was met last stands last. Guarded by lock. */
   private final List<Range> ranges = new ArrayList<>();
 
   /** Notes the steps of one move, between two keys in any order. */
@@ -47,30 +50,34 @@ public final class SkippedDeletes {
     add(new Range(lower(one, other), higher(one, other), steps, MIN_DUE));
   }
 
-  private synchronized void add(Range added) {
-    Range merged = added;
-    for (Iterator<Range> all = ranges.iterator(); all.hasNext(); ) {
-      Range known = all.next();
-      if (Arrays.compareUnsigned(known.from(), added.to()) <= 0
-          && Arrays.compareUnsigned(added.from(), known.to()) <= 0) {
-        all.remove();
-        merged =
-            new Range(
-                lower(known.from(), merged.from()),
-                higher(known.to(), merged.to()),
-                known.steps() + merged.steps(),
-                Math.max(known.dueAt(), merged.dueAt()));
+  private void add(Range added) {
+    try (var _ = lock.hold()) {
+      Range merged = added;
+      for (Iterator<Range> all = ranges.iterator(); all.hasNext(); ) {
+        Range known = all.next();
+        if (Arrays.compareUnsigned(known.from(), added.to()) <= 0
+            && Arrays.compareUnsigned(added.from(), known.to()) <= 0) {
+          all.remove();
+          merged =
+              new Range(
+                  lower(known.from(), merged.from()),
+                  higher(known.to(), merged.to()),
+                  known.steps() + merged.steps(),
+                  Math.max(known.dueAt(), merged.dueAt()));
+        }
       }
-    }
-    ranges.add(merged);
-    if (ranges.size() > MAX_RANGES) {
-      ranges.remove(0);
+      ranges.add(merged);
+      if (ranges.size() > MAX_RANGES) {
+        ranges.remove(0);
+      }
     }
   }
 
   /** Whether {@link #takeDue} may find a range. Asks the database nothing. */
-  public synchronized boolean mayBeDue() {
-    return ranges.stream().anyMatch(SkippedDeletes::isDue);
+  public boolean mayBeDue() {
+    try (var _ = lock.hold()) {
+      return ranges.stream().anyMatch(SkippedDeletes::isDue);
+    }
   }
 
   /**
@@ -80,7 +87,7 @@ public final class SkippedDeletes {
    */
   public List<Range> takeDue(ToLongBiFunction<byte[], byte[]> bytes) {
     List<Range> candidates;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       candidates = ranges.stream().filter(SkippedDeletes::isDue).toList();
       ranges.removeIf(SkippedDeletes::isDue);
     }

@@ -10,6 +10,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.KeyOwner;
 import io.kvorum.api.internal.Owners.Use;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.OwnerRecords;
 import io.kvorum.fsm.interpret.OwnerRecords.Head;
@@ -101,6 +102,7 @@ public final class OwnerRegister {
     }
   }
 
+  private final ShortLock lock = new ShortLock();
   private final GroupClient group;
   private final byte store;
   private final Scheduler scheduler;
@@ -311,20 +313,24 @@ public final class OwnerRegister {
         level, level < Request.OWNERS_LEVEL ? Head.NONE : OwnerRecords.head(replica), began);
   }
 
-  private synchronized Epoch adopt(int seenLevel, Head seen, long began) {
-    Epoch old = epoch;
-    int level = Math.max(seenLevel, old.level()); // members that answer a client may lag
-    Head head = seen.changedAt() > old.head().changedAt() ? seen : old.head();
-    boolean hasRisen = level > old.level();
-    long ofClient = level < Request.OWNERS_LEVEL ? CLIENT_BELOW_LEVEL_NANOS : CLIENT_NANOS;
-    Epoch next =
-        new Epoch(
-            level,
-            head,
-            hasRisen || head.revokedAt() > old.head().revokedAt() ? new Admitted() : old.entered(),
-            hasRisen || !head.equals(old.head()) ? new Admitted() : old.readers(),
-            began + (group.isLocal() ? NODE_NANOS : ofClient));
-    epoch = next;
-    return next;
+  private Epoch adopt(int seenLevel, Head seen, long began) {
+    try (var _ = lock.hold()) {
+      Epoch old = epoch;
+      int level = Math.max(seenLevel, old.level()); // members that answer a client may lag
+      Head head = seen.changedAt() > old.head().changedAt() ? seen : old.head();
+      boolean hasRisen = level > old.level();
+      long ofClient = level < Request.OWNERS_LEVEL ? CLIENT_BELOW_LEVEL_NANOS : CLIENT_NANOS;
+      Epoch next =
+          new Epoch(
+              level,
+              head,
+              hasRisen || head.revokedAt() > old.head().revokedAt()
+                  ? new Admitted()
+                  : old.entered(),
+              hasRisen || !head.equals(old.head()) ? new Admitted() : old.readers(),
+              began + (group.isLocal() ? NODE_NANOS : ofClient));
+      epoch = next;
+      return next;
+    }
   }
 }

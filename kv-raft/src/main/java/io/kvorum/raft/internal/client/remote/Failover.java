@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.client.remote;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -18,7 +19,6 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,7 +56,8 @@ final class Failover {
   private final ReportedRoutes routes = new ReportedRoutes();
   private final AtomicLong reached = new AtomicLong();
   private final AtomicInteger newLeaders = new AtomicInteger();
-  private final Set<Search> open = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final ShortLock lock = new ShortLock();
+  private final Set<Search> open = new LinkedHashSet<>(); // guarded by lock
 
   /**
    * Creates the failover of one group.
@@ -79,7 +80,7 @@ final class Failover {
     leaderCache.onLeaderFound(scheduler.leaderSignal()::announce);
     leaderCache.onNewLeader(() -> {
       newLeaders.incrementAndGet();
-      List.copyOf(open).forEach(Search::followLeader);
+      openNow().forEach(Search::followLeader);
     });
   }
 
@@ -142,17 +143,31 @@ final class Failover {
   CompletableFuture<Answered> ask(LongFunction<CallProto> call, Deadline deadline) {
     lifecycle.check();
     Search search = new Search(call, deadline);
-    open.add(search);
-    CompletableFuture<Answered> _ = search.end.whenComplete((reply, error) -> open.remove(search));
+    try (var _ = lock.hold()) {
+      open.add(search);
+    }
+    CompletableFuture<Answered> _ = search.end.whenComplete((reply, error) -> forget(search));
     search.next();
     return search.end;
+  }
+
+  private void forget(Search search) {
+    try (var _ = lock.hold()) {
+      open.remove(search);
+    }
+  }
+
+  private List<Search> openNow() {
+    try (var _ = lock.hold()) {
+      return List.copyOf(open);
+    }
   }
 
   /**
    * Ends the calls under way, once this process takes no more calls: their timers may never run.
    */
   void close() {
-    List.copyOf(open).forEach(search -> search.end.completeExceptionally(lifecycle.refusal()));
+    openNow().forEach(search -> search.end.completeExceptionally(lifecycle.refusal()));
   }
 
   /** Makes a call that only this member can answer, once. */

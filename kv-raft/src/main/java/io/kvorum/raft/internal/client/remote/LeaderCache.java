@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Response;
@@ -76,6 +77,7 @@ public final class LeaderCache {
   /** Why a node cannot be used, and the failure if it has not answered. */
   private record Problem(String why, @Nullable Throwable failure) {}
 
+  private final ShortLock lock = new ShortLock();
   private final @Nullable UUID group;
   private final Peers peers;
   private final Supplier<Set<String>> nodes;
@@ -93,9 +95,9 @@ public final class LeaderCache {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile long heardNanos; // of the leader's last answer, or when the first became due
   private volatile long usedNanos;
-  private String lastLeader = ""; // guarded by this
+  private String lastLeader = ""; // guarded by lock
   private volatile boolean isContactDoubted;
-  private volatile Known known = new Known(new TreeMap<>(), Set.of(), null); // written under this
+  private volatile Known known = new Known(new TreeMap<>(), Set.of(), null); // written under lock
 
   /**
    * Knows nothing yet.
@@ -365,9 +367,11 @@ public final class LeaderCache {
     }
   }
 
-  private synchronized void depose(String member) {
-    if (member.equals(known.leader())) {
-      known = new Known(known.members(), known.voters(), null);
+  private void depose(String member) {
+    try (var _ = lock.hold()) {
+      if (member.equals(known.leader())) {
+        known = new Known(known.members(), known.voters(), null);
+      }
     }
   }
 
@@ -444,18 +448,20 @@ public final class LeaderCache {
 
   /* The leader's answer counts. Another member may be behind: its answer only shows where to look
    * for a leader. True if the leader is new. */
-  private synchronized boolean learn(PeerAnswer.Members reply, boolean leads) {
-    SortedMap<String, String> members = new TreeMap<>();
-    reply.members().forEach((id, member) -> members.put(id, member.address()));
-    if (leads) {
-      known = new Known(members, Set.copyOf(reply.addresses().keySet()), reply.self());
-    } else if (known.leader() == null || reply.self().equals(known.leader())) {
-      SortedMap<String, String> all = new TreeMap<>(known.members());
-      all.putAll(members);
-      known = new Known(all, known.voters(), null);
+  private boolean learn(PeerAnswer.Members reply, boolean leads) {
+    try (var _ = lock.hold()) {
+      SortedMap<String, String> members = new TreeMap<>();
+      reply.members().forEach((id, member) -> members.put(id, member.address()));
+      if (leads) {
+        known = new Known(members, Set.copyOf(reply.addresses().keySet()), reply.self());
+      } else if (known.leader() == null || reply.self().equals(known.leader())) {
+        SortedMap<String, String> all = new TreeMap<>(known.members());
+        all.putAll(members);
+        known = new Known(all, known.voters(), null);
+      }
+      boolean isNew = leads && !reply.self().equals(lastLeader);
+      lastLeader = isNew ? reply.self() : lastLeader;
+      return isNew;
     }
-    boolean isNew = leads && !reply.self().equals(lastLeader);
-    lastLeader = isNew ? reply.self() : lastLeader;
-    return isNew;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.time.HostTime;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -24,8 +25,9 @@ final class Freshness {
    */
   record Passed(ReadIndex upTo, HostTime began, long awaitedUntil) {}
 
+  private final ShortLock lock = new ShortLock();
   private final Supplier<HostTime> clock;
-  private volatile @Nullable Passed passed; // written under this
+  private volatile @Nullable Passed passed; // written under lock
 
   private @Nullable HostTime known;
 
@@ -34,16 +36,18 @@ final class Freshness {
   }
 
   /** A read that began at that moment has just been caught up with. */
-  synchronized void caughtUp(HostTime began) {
-    if (known == null || began.isAfter(known)) {
-      known = began;
+  void caughtUp(HostTime began) {
+    try (var _ = lock.hold()) {
+      if (known == null || began.isAfter(known)) {
+        known = began;
+      }
     }
   }
 
   /** A read that began at that moment has passed the unapplied entries up to its index. */
   void pass(ReadIndex upTo, HostTime began) {
     if (isHighest(upTo)) { // most reads take no lock
-      synchronized (this) {
+      try (var _ = lock.hold()) {
         if (isHighest(upTo)) {
           passed = new Passed(upTo, began, clock.get().nanos() + PATIENCE_NANOS);
         }
@@ -69,11 +73,13 @@ final class Freshness {
   }
 
   /** Whether no write older than the given age is missing. */
-  synchronized boolean isWithin(Duration maxAge) {
-    if (known == null) {
-      return false;
+  boolean isWithin(Duration maxAge) {
+    try (var _ = lock.hold()) {
+      if (known == null) {
+        return false;
+      }
+      Duration age = Duration.ofNanos(clock.get().maxNanosSince(known));
+      return age.compareTo(maxAge) <= 0;
     }
-    Duration age = Duration.ofNanos(clock.get().maxNanosSince(known));
-    return age.compareTo(maxAge) <= 0;
   }
 }

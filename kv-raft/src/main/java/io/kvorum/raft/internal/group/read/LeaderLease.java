@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.raft.internal.group.raft.Voters;
 import java.util.Set;
@@ -16,10 +17,11 @@ final class LeaderLease {
   /** The part of a promise that is relied on: clocks may differ in rate, and round. */
   private static final double RELIED_ON = 0.75;
 
+  private final ShortLock lock = new ShortLock();
   private final long blockNanos;
   private final Supplier<HostTime> clock;
 
-  /* Replaced as a whole, under this; every read by lease reads this field, and takes no lock. */
+  /* Replaced as a whole, under lock; every read by lease reads this field, and takes no lock. */
   private volatile State state;
 
   private record State(long term, Voters voters, HostTime until, HostTime blockedUntil) {}
@@ -38,19 +40,23 @@ final class LeaderLease {
    * A round that began at that moment confirmed the term, and a majority promised to support no
    * other leader for the given time afterwards.
    */
-  synchronized void grant(long confirmedTerm, Voters voters, HostTime began, long promisedMillis) {
-    HostTime until =
-        began.plusNanos((long) (TimeUnit.MILLISECONDS.toNanos(promisedMillis) * RELIED_ON));
-    State now = state;
-    boolean replaces = !voters.equals(now.voters) || !until.isCertainlyBefore(now.until);
-    if (confirmedTerm > now.term || (confirmedTerm == now.term && replaces)) {
-      state = new State(confirmedTerm, voters, until, now.blockedUntil);
+  void grant(long confirmedTerm, Voters voters, HostTime began, long promisedMillis) {
+    try (var _ = lock.hold()) {
+      HostTime until =
+          began.plusNanos((long) (TimeUnit.MILLISECONDS.toNanos(promisedMillis) * RELIED_ON));
+      State now = state;
+      boolean replaces = !voters.equals(now.voters) || !until.isCertainlyBefore(now.until);
+      if (confirmedTerm > now.term || (confirmedTerm == now.term && replaces)) {
+        state = new State(confirmedTerm, voters, until, now.blockedUntil);
+      }
     }
   }
 
   /** Leadership is being handed over: its receiver asks for votes without waiting for anything. */
-  synchronized void block() {
-    state = new State(-1, state.voters, state.until, clock.get().plusNanos(blockNanos));
+  void block() {
+    try (var _ = lock.hold()) {
+      state = new State(-1, state.voters, state.until, clock.get().plusNanos(blockNanos));
+    }
   }
 
   /**

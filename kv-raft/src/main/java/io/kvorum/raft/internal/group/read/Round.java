@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.group.raft.Voters;
 import io.kvorum.raft.internal.net.protocol.NotConfirmedException;
 import java.util.Collection;
@@ -17,12 +18,13 @@ import java.util.concurrent.CompletableFuture;
  */
 final class Round {
 
+  private final ShortLock lock = new ShortLock();
   private final long term;
   private final String self;
   private final Voters voters;
   private final CompletableFuture<Confirmation> verdict = new CompletableFuture<>();
 
-  // guarded by this
+  // guarded by lock
   private final Set<String> agreeing = new HashSet<>();
   private long promiseMillis = Long.MAX_VALUE;
   private final Map<String, String> silent = new TreeMap<>();
@@ -74,7 +76,7 @@ final class Round {
       fail(peer + " is in term " + peerTerm + ", but this replica was the leader of term " + term);
     } else {
       // A peer in a lower term has not voted in a later term either.
-      synchronized (this) {
+      try (var _ = lock.hold()) {
         agreeing.add(peer);
         promiseMillis = Math.min(promiseMillis, peerPromiseMillis);
       }
@@ -84,7 +86,7 @@ final class Round {
 
   void silent(String peer, String why) {
     String all;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       silent.put(peer, why);
       Set<String> possible = new HashSet<>(voters.current());
       possible.addAll(voters.previous());
@@ -103,7 +105,7 @@ final class Round {
 
   private void judge() {
     Confirmation confirmation;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (!voters.isMajority(agreeing)) {
         return;
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.read;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -16,11 +17,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedRounds<T> {
 
+  private final ShortLock lock = new ShortLock();
   private final Scheduler scheduler;
   private final Supplier<CompletableFuture<T>> round;
-  private final @Nullable Pacing pacing; // guarded by this
+  private final @Nullable Pacing pacing; // guarded by lock
 
-  // guarded by this
+  // guarded by lock
   private int running;
   private long lastBegan;
   private boolean hasAlarm;
@@ -52,7 +54,7 @@ public final class SharedRounds<T> {
   public CompletableFuture<T> ask() {
     CompletableFuture<T> mine;
     CompletableFuture<T> due;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (next != null) {
         return next;
       }
@@ -67,30 +69,32 @@ public final class SharedRounds<T> {
   }
 
   /* The question whose round is to begin now. For a round that is due later there is an alarm. */
-  private synchronized @Nullable CompletableFuture<T> takeDue() {
-    CompletableFuture<T> due = next;
-    long spacing =
-        pacing == null || running >= Pacing.MOST ? Pacing.NO_OVERLAP : pacing.spacingNanos();
-    if (due == null || (running > 0 && spacing == Pacing.NO_OVERLAP)) {
-      return null;
-    }
-    long now = scheduler.nanos();
-    if (running > 0 && now - lastBegan < spacing) {
-      if (!hasAlarm) {
-        hasAlarm = true;
-        scheduler.later(spacing - (now - lastBegan), this::alarm);
+  private @Nullable CompletableFuture<T> takeDue() {
+    try (var _ = lock.hold()) {
+      CompletableFuture<T> due = next;
+      long spacing =
+          pacing == null || running >= Pacing.MOST ? Pacing.NO_OVERLAP : pacing.spacingNanos();
+      if (due == null || (running > 0 && spacing == Pacing.NO_OVERLAP)) {
+        return null;
       }
-      return null;
+      long now = scheduler.nanos();
+      if (running > 0 && now - lastBegan < spacing) {
+        if (!hasAlarm) {
+          hasAlarm = true;
+          scheduler.later(spacing - (now - lastBegan), this::alarm);
+        }
+        return null;
+      }
+      next = null;
+      running++;
+      lastBegan = now;
+      return due;
     }
-    next = null;
-    running++;
-    lastBegan = now;
-    return due;
   }
 
   private void alarm() {
     CompletableFuture<T> due;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       hasAlarm = false;
       due = takeDue();
     }
@@ -125,7 +129,7 @@ public final class SharedRounds<T> {
       CallThreads.together(() -> asked.complete(value));
     }
     CompletableFuture<T> following;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       running--;
       if (pacing != null && error == null) {
         pacing.ended(began, now, 0);

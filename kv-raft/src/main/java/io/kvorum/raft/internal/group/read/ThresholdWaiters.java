@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.read;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -23,12 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ThresholdWaiters<V> {
 
+  private final ShortLock lock = new ShortLock();
   private final ToLongFunction<V> mark;
 
-  /* Written under this; read by all callers that find it high enough, without a lock. */
+  /* Written under lock; read by all callers that find it high enough, without a lock. */
   private volatile V value;
 
-  // guarded by this
+  // guarded by lock
   private final TreeMap<Long, Set<CompletableFuture<V>>> waiting = new TreeMap<>();
   private @Nullable Supplier<KvException> stopped;
 
@@ -49,7 +51,7 @@ public final class ThresholdWaiters<V> {
       return CompletableFuture.completedFuture(now);
     }
     CompletableFuture<V> future = new CompletableFuture<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (mark.applyAsLong(value) >= least) {
         return CompletableFuture.completedFuture(value);
       }
@@ -66,7 +68,7 @@ public final class ThresholdWaiters<V> {
   /** A value that is not higher is ignored. */
   public void advance(V next) {
     List<CompletableFuture<V>> reached = new ArrayList<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       long level = mark.applyAsLong(next);
       if (level <= mark.applyAsLong(value)) {
         return;
@@ -84,7 +86,7 @@ public final class ThresholdWaiters<V> {
   /** Fails all present and future waiters, unless their mark is reached already. */
   public void stop(Supplier<KvException> reason) {
     List<CompletableFuture<V>> left = new ArrayList<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (stopped != null) {
         return;
       }
@@ -96,19 +98,25 @@ public final class ThresholdWaiters<V> {
   }
 
   /** Whether any caller waits. */
-  public synchronized boolean isAwaited() {
-    return !waiting.isEmpty();
+  public boolean isAwaited() {
+    try (var _ = lock.hold()) {
+      return !waiting.isEmpty();
+    }
   }
 
-  synchronized int count() {
-    return waiting.values().stream().mapToInt(Set::size).sum();
+  int count() {
+    try (var _ = lock.hold()) {
+      return waiting.values().stream().mapToInt(Set::size).sum();
+    }
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // by identity
-  private synchronized void forget(long least, CompletableFuture<V> future) {
-    Set<CompletableFuture<V>> same = waiting.get(least);
-    if (same != null && same.remove(future) && same.isEmpty()) {
-      waiting.remove(least);
+  private void forget(long least, CompletableFuture<V> future) {
+    try (var _ = lock.hold()) {
+      Set<CompletableFuture<V>> same = waiting.get(least);
+      if (same != null && same.remove(future) && same.isEmpty()) {
+        waiting.remove(least);
+      }
     }
   }
 }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.turns;
 
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Owner;
@@ -34,13 +35,14 @@ final class Claims {
   /** To take this claim only waits for those on its keys. To end it reports a conflict. */
   static final long NO_CLAIM = 0;
 
+  private final ShortLock lock = new ShortLock();
   private final HotKeys hotKeys;
   private final Scheduler scheduler;
 
-  /* The process for which each key is kept. Changed under the lock of this. */
+  /* The process for which each key is kept. Changed under lock. */
   private final Map<ByteString, Long> owners = new ConcurrentHashMap<>();
 
-  // guarded by this; by their numbers, the earliest first
+  // guarded by lock; by their numbers, the earliest first
   private final Map<Long, Claim> claims = new LinkedHashMap<>();
 
   private static final class Claim {
@@ -94,21 +96,25 @@ final class Claims {
     return CompletableFuture.completedFuture(new PeerAnswer.Done());
   }
 
-  private synchronized CompletableFuture<?> endOfAllOn(List<ByteString> keys) {
-    return CompletableFuture.allOf(
-        claims.values().stream()
-            .filter(claim -> !Collections.disjoint(claim.request.keys(), keys))
-            .map(claim -> claim.ended)
-            .toArray(CompletableFuture<?>[]::new));
+  private CompletableFuture<?> endOfAllOn(List<ByteString> keys) {
+    try (var _ = lock.hold()) {
+      return CompletableFuture.allOf(
+          claims.values().stream()
+              .filter(claim -> !Collections.disjoint(claim.request.keys(), keys))
+              .map(claim -> claim.ended)
+              .toArray(CompletableFuture<?>[]::new));
+    }
   }
 
-  private synchronized Claim add(PeerRequest.Turn request) {
-    return claims.computeIfAbsent(request.number(), n -> new Claim(request, scheduler.nanos()));
+  private Claim add(PeerRequest.Turn request) {
+    try (var _ = lock.hold()) {
+      return claims.computeIfAbsent(request.number(), n -> new Claim(request, scheduler.nanos()));
+    }
   }
 
   private void end(long number) {
     Claim claim;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       claim = claims.remove(number);
       if (claim == null) {
         return;
@@ -128,7 +134,7 @@ final class Claims {
 
   private void grantDue() {
     List<Claim> granted = new ArrayList<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       long now = scheduler.nanos();
       Set<ByteString> taken = new HashSet<>();
       for (Claim claim : claims.values()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.turns;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -71,9 +72,10 @@ public final class HotKeys {
     }
   }
 
+  private final ShortLock lock = new ShortLock();
   private final Ticker ticker;
 
-  // Guarded by this.
+  // Guarded by lock.
   private Map<Name, Slot> newer = new LinkedHashMap<>();
   private Map<Name, Slot> older = Map.of();
   private long half;
@@ -102,16 +104,18 @@ public final class HotKeys {
     add(key, 0, turnNanos, waitNanos);
   }
 
-  private synchronized void add(ByteString key, long conflicts, long turnNanos, long waitNanos) {
-    forgetOld();
-    Name name = Name.of(key);
-    Contention more = new Contention(name.start(), conflicts, turnNanos, waitNanos);
-    Slot slot = newer.get(name);
-    newer.put(
-        name,
-        slot == null
-            ? new Slot(more, makeRoom())
-            : new Slot(slot.seen().plus(more), slot.inherited()));
+  private void add(ByteString key, long conflicts, long turnNanos, long waitNanos) {
+    try (var _ = lock.hold()) {
+      forgetOld();
+      Name name = Name.of(key);
+      Contention more = new Contention(name.start(), conflicts, turnNanos, waitNanos);
+      Slot slot = newer.get(name);
+      newer.put(
+          name,
+          slot == null
+              ? new Slot(more, makeRoom())
+              : new Slot(slot.seen().plus(more), slot.inherited()));
+    }
   }
 
   /* Returns the weight of the key that has left. */
@@ -137,15 +141,17 @@ public final class HotKeys {
   }
 
   /** The hot keys, the hottest first. */
-  public synchronized List<Contention> hottest() {
-    forgetOld();
-    Map<Name, Contention> sums = new LinkedHashMap<>();
-    for (Map<Name, Slot> slots : List.of(older, newer)) {
-      slots.forEach((name, slot) -> sums.merge(name, slot.seen(), Contention::plus));
+  public List<Contention> hottest() {
+    try (var _ = lock.hold()) {
+      forgetOld();
+      Map<Name, Contention> sums = new LinkedHashMap<>();
+      for (Map<Name, Slot> slots : List.of(older, newer)) {
+        slots.forEach((name, slot) -> sums.merge(name, slot.seen(), Contention::plus));
+      }
+      return sums.values().stream()
+          .filter(sum -> sum.weight() >= HOT_NANOS)
+          .sorted(Comparator.comparingLong(Contention::weight).reversed())
+          .toList();
     }
-    return sums.values().stream()
-        .filter(sum -> sum.weight() >= HOT_NANOS)
-        .sorted(Comparator.comparingLong(Contention::weight).reversed())
-        .toList();
   }
 }

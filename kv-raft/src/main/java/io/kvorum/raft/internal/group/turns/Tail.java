@@ -5,6 +5,7 @@ import static io.kvorum.raft.internal.group.turns.PendingRequest.NOT_COMMITTED;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
@@ -61,12 +62,13 @@ public final class Tail {
 
   private record Entry(long index, ByteString logData) {}
 
+  private final ShortLock lock = new ShortLock();
   private final Scheduler scheduler;
 
   /* Appended entries are read at the next question, so an append never waits for the lock. */
   private final Queue<Entry> unread = new ConcurrentLinkedQueue<>();
 
-  /* Changed under the lock of this. */
+  /* Changed under lock. */
   private final Map<RequestName, PendingRequest> byId = new ConcurrentHashMap<>();
   private volatile boolean isKept;
 
@@ -75,7 +77,7 @@ public final class Tail {
   private volatile long carriedIndex;
   private volatile long missedTs; // of the last commit that is not in the tail
 
-  // guarded by this
+  // guarded by lock
   private final Deque<PendingRequest> committed = new ArrayDeque<>(); // the newest first
   private final List<PendingRequest> open = new ArrayList<>();
   private List<PendingRequest> finished = new ArrayList<>(); // their waiters are not told yet
@@ -105,17 +107,19 @@ public final class Tail {
    *
    * @param isNeeded whether a call starves without it
    */
-  synchronized void keep(boolean isNeeded) {
-    uses++;
-    upkeep = upkeep.afterConflict(isNeeded);
-    if (!isKept && upkeep.keeps()) {
-      isKept = true;
-      scheduler.later(Upkeep.PERIOD_NANOS, this::review);
+  void keep(boolean isNeeded) {
+    try (var _ = lock.hold()) {
+      uses++;
+      upkeep = upkeep.afterConflict(isNeeded);
+      if (!isKept && upkeep.keeps()) {
+        isKept = true;
+        scheduler.later(Upkeep.PERIOD_NANOS, this::review);
+      }
     }
   }
 
   private void review() {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       upkeep = upkeep.afterPeriod(added, uses);
       added = 0;
       uses = 0;
@@ -134,7 +138,7 @@ public final class Tail {
 
   /** Forgets all requests. A new leader may have truncated the log. */
   public void clear() {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       missedTs = Math.max(missedTs, committed.isEmpty() ? 0 : committed.getFirst().commitTs);
       missedIndex = Math.max(missedIndex, open.stream().mapToLong(p -> p.index).max().orElse(0));
       unread.clear();
@@ -155,7 +159,7 @@ public final class Tail {
     if (!isKept) {
       return TailView.EMPTY;
     }
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if ((hasReplica && !isWhole()) || readTs < Math.max(missedTs, evictedTs)) {
         return TailView.EMPTY;
       }
@@ -172,7 +176,7 @@ public final class Tail {
     if (!isKept || !hasReplica) {
       return false;
     }
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       for (PendingRequest request : predicted()) {
         if (isLive(request) && request.startTs() < missedTs) {
           return false; // the missed write may have doomed it
@@ -183,13 +187,15 @@ public final class Tail {
   }
 
   /** The last request that is under way, and changes a key that passes the test. */
-  synchronized @Nullable PendingRequest lastWriter(Predicate<byte[]> isWanted) {
-    for (int i = predicted().size() - 1; i >= 0; i--) {
-      if (isLive(open.get(i)) && open.get(i).changes.keySet().stream().anyMatch(isWanted)) {
-        return open.get(i);
+  @Nullable PendingRequest lastWriter(Predicate<byte[]> isWanted) {
+    try (var _ = lock.hold()) {
+      for (int i = predicted().size() - 1; i >= 0; i--) {
+        if (isLive(open.get(i)) && open.get(i).changes.keySet().stream().anyMatch(isWanted)) {
+          return open.get(i);
+        }
       }
+      return null;
     }
-    return null;
   }
 
   private static boolean isLive(PendingRequest request) {
@@ -328,18 +334,20 @@ public final class Tail {
   }
 
   /** Gives a request its place. Returns null, unless it is doomed and may be refused. */
-  synchronized @Nullable Refusal enter(PendingRequest request, boolean mayRefuse) {
-    if (byId.containsKey(request.id)) {
+  @Nullable Refusal enter(PendingRequest request, boolean mayRefuse) {
+    try (var _ = lock.hold()) {
+      if (byId.containsKey(request.id)) {
+        return null;
+      }
+      Refusal doom = doomOf(request, predicted().size());
+      if (doom != null && mayRefuse) {
+        uses++;
+        return overtakes(request, doom) ? null : doom;
+      }
+      request.isDoomed = doom != null;
+      var _ = add(request, open.size());
       return null;
     }
-    Refusal doom = doomOf(request, predicted().size());
-    if (doom != null && mayRefuse) {
-      uses++;
-      return overtakes(request, doom) ? null : doom;
-    }
-    request.isDoomed = doom != null;
-    var _ = add(request, open.size());
-    return null;
   }
 
   /* Puts a request before the writers of keys that it has only read, if all of them then commit. */
@@ -395,7 +403,7 @@ public final class Tail {
   void answered(PendingRequest request, @Nullable Outcome outcome) {
     long ts = timestampOf(outcome);
     PendingRequest known;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       known = byId.get(request.id);
       if (known == null || known.commitTs != NOT_COMMITTED) {
         return;
@@ -507,21 +515,23 @@ public final class Tail {
     }
   }
 
-  private synchronized void resolve(long index, List<Request> requests, List<Outcome> outcomes) {
-    unread.removeIf(entry -> entry.index() <= index);
-    long lastTs = 0;
-    for (int i = 0; i < outcomes.size(); i++) {
-      long ts = timestampOf(outcomes.get(i));
-      lastTs = ts == NOT_COMMITTED ? lastTs : ts;
-      if (!resolve(requests.get(i), ts)) {
-        miss(requests.get(i), outcomes.get(i));
+  private void resolve(long index, List<Request> requests, List<Outcome> outcomes) {
+    try (var _ = lock.hold()) {
+      unread.removeIf(entry -> entry.index() <= index);
+      long lastTs = 0;
+      for (int i = 0; i < outcomes.size(); i++) {
+        long ts = timestampOf(outcomes.get(i));
+        lastTs = ts == NOT_COMMITTED ? lastTs : ts;
+        if (!resolve(requests.get(i), ts)) {
+          miss(requests.get(i), outcomes.get(i));
+        }
       }
-    }
-    for (int i = open.size() - 1; i >= 0; i--) { // truncated, or applied with a checkpoint
-      PendingRequest request = open.get(i);
-      if (request.commitTs <= lastTs || (request.index != 0 && request.index <= index)) {
-        finish(request, NOT_COMMITTED);
-        finished.add(request);
+      for (int i = open.size() - 1; i >= 0; i--) { // truncated, or applied with a checkpoint
+        PendingRequest request = open.get(i);
+        if (request.commitTs <= lastTs || (request.index != 0 && request.index <= index)) {
+          finish(request, NOT_COMMITTED);
+          finished.add(request);
+        }
       }
     }
   }
@@ -559,7 +569,7 @@ public final class Tail {
   /** All that was carried out can be read now. */
   public void applied() {
     List<PendingRequest> ended;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (finished.isEmpty()) {
         return;
       }

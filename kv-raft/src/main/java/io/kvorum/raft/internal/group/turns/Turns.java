@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.turns;
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.PeerRequest.Turn.Step;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -65,14 +66,15 @@ public final class Turns {
   private static final Comparator<Turn> ORDER =
       Comparator.<Turn>comparingLong(turn -> turn.rank).thenComparingLong(turn -> turn.number);
 
+  private final ShortLock lock = new ShortLock();
   private final LongSupplier process;
   private final Supplier<Function<PeerRequest.Turn, CompletableFuture<?>>> leader;
   private final Scheduler scheduler;
 
-  /* Changed under the lock of this. */
+  /* Changed under lock. */
   private final Map<ByteString, Line> lines = new ConcurrentHashMap<>();
 
-  // guarded by this
+  // guarded by lock
   private final NavigableSet<Turn> waiting = new TreeSet<>(ORDER);
   private final Queue<Runnable> effects = new ArrayDeque<>(); // to be run outside the lock
   private boolean runsEffects;
@@ -117,9 +119,11 @@ public final class Turns {
     return lines.containsKey(key);
   }
 
-  synchronized boolean isClaimed(ByteString key) {
-    Line line = lines.get(key);
-    return line != null && line.claim != null;
+  boolean isClaimed(ByteString key) {
+    try (var _ = lock.hold()) {
+      Line line = lines.get(key);
+      return line != null && line.claim != null;
+    }
   }
 
   /**
@@ -127,24 +131,26 @@ public final class Turns {
    *
    * @param own the turn of the run; null if it has none
    */
-  synchronized @Nullable ByteString keptFrom(@Nullable Turn own, List<ByteString> keys) {
-    long now = scheduler.nanos();
-    for (ByteString key : keys) {
-      Line line = lines.get(key);
-      if (line != null
-          && (own == null || line.running != own)
-          && ((line.running != null && line.running.standing.excludesOthers())
-              || (line.isShared(now) && !line.isOpen(now)))) {
-        return key;
+  @Nullable ByteString keptFrom(@Nullable Turn own, List<ByteString> keys) {
+    try (var _ = lock.hold()) {
+      long now = scheduler.nanos();
+      for (ByteString key : keys) {
+        Line line = lines.get(key);
+        if (line != null
+            && (own == null || line.running != own)
+            && ((line.running != null && line.running.standing.excludesOthers())
+                || (line.isShared(now) && !line.isOpen(now)))) {
+          return key;
+        }
       }
+      return null;
     }
-    return null;
   }
 
   /** Keeps the claims of a submitted run until its outcome, so that its caller may come back. */
   void submitted(List<ByteString> keys, CompletableFuture<?> outcome) {
     Set<Claim> used = new LinkedHashSet<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       long now = scheduler.nanos();
       for (ByteString key : keys) {
         Line line = lines.get(key);
@@ -216,7 +222,7 @@ public final class Turns {
 
   /* An effect may change the turns again, so effects run in a loop and never nest. */
   private void change(Runnable underLock) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       underLock.run();
       if (runsEffects || effects.isEmpty()) {
         return;
@@ -228,9 +234,11 @@ public final class Turns {
     }
   }
 
-  private synchronized @Nullable Runnable nextEffect() {
-    runsEffects = !effects.isEmpty();
-    return effects.poll();
+  private @Nullable Runnable nextEffect() {
+    try (var _ = lock.hold()) {
+      runsEffects = !effects.isEmpty();
+      return effects.poll();
+    }
   }
 
   private void advance(Collection<Line> changed) {
@@ -380,7 +388,7 @@ public final class Turns {
     private final long joined = scheduler.nanos();
     private final CompletableFuture<Boolean> reached = new CompletableFuture<>();
 
-    // guarded by Turns.this
+    // guarded by lock
     private final List<Line> own = new ArrayList<>();
     private final Set<Claim> claims = new LinkedHashSet<>();
     private long number;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -18,10 +19,12 @@ final class ClientSession {
 
   private static final int WINDOW = InterpreterLimits.SESSION_WINDOW;
 
+  private final ShortLock lock = new ShortLock();
+
   // Immutable after construction.
   private final long id;
 
-  // guarded by this
+  // guarded by lock
   private final BitSet done = new BitSet(WINDOW); // at or above the floor, modulo the window
   private long next = 1;
   private long floor = 1;
@@ -45,31 +48,39 @@ final class ClientSession {
   }
 
   /** The next number; null when the window is used up. */
-  synchronized @Nullable SequenceNumber take(long nowNanos) {
-    if (next - carried >= WINDOW) {
-      return null;
+  @Nullable SequenceNumber take(long nowNanos) {
+    try (var _ = lock.hold()) {
+      if (next - carried >= WINDOW) {
+        return null;
+      }
+      lastUse = nowNanos;
+      underWay++;
+      return new SequenceNumber(this, next++, floor, nowNanos);
     }
-    lastUse = nowNanos;
-    underWay++;
-    return new SequenceNumber(this, next++, floor, nowNanos);
   }
 
   /** The write has an outcome, which its caller is told. */
-  synchronized void answered(SequenceNumber ticket) {
-    carried = Math.max(carried, ticket.acknowledgedBelow());
-    sign(ticket.takenNanos());
-    finish(ticket);
+  void answered(SequenceNumber ticket) {
+    try (var _ = lock.hold()) {
+      carried = Math.max(carried, ticket.acknowledgedBelow());
+      sign(ticket.takenNanos());
+      finish(ticket);
+    }
   }
 
   /** The write is in no log and never will be. */
-  synchronized void neverProposed(SequenceNumber ticket) {
-    finish(ticket);
+  void neverProposed(SequenceNumber ticket) {
+    try (var _ = lock.hold()) {
+      finish(ticket);
+    }
   }
 
   /** The caller does not know the outcome of the write, and may ask. */
-  synchronized void inDoubt(SequenceNumber ticket) {
-    underWay--;
-    inDoubt++;
+  void inDoubt(SequenceNumber ticket) {
+    try (var _ = lock.hold()) {
+      underWay--;
+      inDoubt++;
+    }
   }
 
   private void finish(SequenceNumber ticket) {
@@ -86,27 +97,37 @@ final class ClientSession {
   }
 
   /** A request of the session that was sent then has been answered. */
-  synchronized void sign(long sentNanos) {
-    if (sentNanos - lastSign > 0) {
-      lastSign = sentNanos;
+  void sign(long sentNanos) {
+    try (var _ = lock.hold()) {
+      if (sentNanos - lastSign > 0) {
+        lastSign = sentNanos;
+      }
     }
   }
 
-  synchronized long nanosSinceSign(long nowNanos) {
-    return nowNanos - lastSign;
+  long nanosSinceSign(long nowNanos) {
+    try (var _ = lock.hold()) {
+      return nowNanos - lastSign;
+    }
   }
 
-  synchronized long nanosSinceUse(long nowNanos) {
-    return nowNanos - lastUse;
+  long nanosSinceUse(long nowNanos) {
+    try (var _ = lock.hold()) {
+      return nowNanos - lastUse;
+    }
   }
 
   /** Whether a write is under way. */
-  synchronized boolean isBusy() {
-    return underWay > 0;
+  boolean isBusy() {
+    try (var _ = lock.hold()) {
+      return underWay > 0;
+    }
   }
 
   /** Whether no caller needs the session's outcomes: no write is under way or in doubt. */
-  synchronized boolean isSettled() {
-    return underWay == 0 && inDoubt == 0;
+  boolean isSettled() {
+    try (var _ = lock.hold()) {
+      return underWay == 0 && inDoubt == 0;
+    }
   }
 }

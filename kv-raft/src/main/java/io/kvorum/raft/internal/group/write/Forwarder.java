@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -57,12 +58,13 @@ final class Forwarder {
   /** The most bytes of several commands in one message; that many do not wait. */
   static final int BATCH_BYTES = 64 * 1024;
 
+  private final ShortLock lock = new ShortLock();
   private final Peers peers;
   private final String leader;
   private final Supplier<String> waiter;
   private final Scheduler scheduler;
 
-  // guarded by this
+  // guarded by lock
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
   private long waitingBytes;
   private int due; // so many of the first that wait are to go now
@@ -89,7 +91,7 @@ final class Forwarder {
   /** Sends the command now, or with others in a moment. */
   void add(Attempt attempt) {
     Runnable refusal;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       refusal = attempt.enter();
       if (refusal == null) {
         waiting.add(attempt);
@@ -110,14 +112,14 @@ final class Forwarder {
   void sendPast(Attempt attempt) {
     var _ = attempt.enter(); // only a numbered transaction is refused
     Message message = new Message(List.of(attempt), attempt.timeoutMillis());
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       unanswered++;
     }
     send(message);
   }
 
   private void sendDue() {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (sending) {
         return; // from inside, or beside: either would lose the order
       }
@@ -128,7 +130,7 @@ final class Forwarder {
         send(message);
       }
     } catch (Error e) {
-      synchronized (this) {
+      try (var _ = lock.hold()) {
         sending = false; // a client goes on
       }
       scheduler.fail(e);
@@ -137,25 +139,27 @@ final class Forwarder {
   }
 
   /* Null when no command is left, or they wait for more. */
-  private synchronized @Nullable Message next() {
-    long now = scheduler.nanos();
-    endLateGathering(now);
-    if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
-        || waitingBytes >= BATCH_BYTES
-        || waiting.size() >= PeerRequest.SubmitAll.MOST) {
-      due = waiting.size();
+  private @Nullable Message next() {
+    try (var _ = lock.hold()) {
+      long now = scheduler.nanos();
+      endLateGathering(now);
+      if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
+          || waitingBytes >= BATCH_BYTES
+          || waiting.size() >= PeerRequest.SubmitAll.MOST) {
+        due = waiting.size();
+      }
+      if (due > 0) {
+        unanswered++;
+        lastSent = now;
+        return firstThatFit();
+      }
+      if (!waiting.isEmpty() && !hasAlarm) {
+        hasAlarm = true;
+        scheduler.later((expected > 0 ? expectedUntil : lastSent + ALARM_NANOS) - now, this::alarm);
+      }
+      sending = false;
+      return null;
     }
-    if (due > 0) {
-      unanswered++;
-      lastSent = now;
-      return firstThatFit();
-    }
-    if (!waiting.isEmpty() && !hasAlarm) {
-      hasAlarm = true;
-      scheduler.later((expected > 0 ? expectedUntil : lastSent + ALARM_NANOS) - now, this::alarm);
-    }
-    sending = false;
-    return null;
   }
 
   private void endLateGathering(long now) {
@@ -188,7 +192,7 @@ final class Forwarder {
   }
 
   private void alarm() {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       hasAlarm = false;
     }
     sendDue();
@@ -237,7 +241,7 @@ final class Forwarder {
   }
 
   private void ended(int commands) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       unanswered--;
       long now = scheduler.nanos();
       endLateGathering(now); // else a late alarm would let answers prolong the wait

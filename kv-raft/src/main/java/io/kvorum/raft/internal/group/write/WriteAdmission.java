@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.write;
 
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 
@@ -21,8 +22,9 @@ final class WriteAdmission {
   static final class Total {
     private final int maxRequests;
     private final long maxBytes;
+    private final ShortLock lock = new ShortLock();
 
-    // guarded by this
+    // guarded by lock
     private int requests;
     private long bytes;
 
@@ -34,7 +36,7 @@ final class WriteAdmission {
 
   private final Total total;
 
-  // guarded by total
+  // guarded by total.lock
   private int requests;
   private long bytes;
 
@@ -48,7 +50,7 @@ final class WriteAdmission {
    * @throws OverloadedException if it does not fit; nothing was counted
    */
   void enter(long size) {
-    synchronized (total) {
+    try (var _ = total.lock.hold()) {
       boolean fitsNode = total.requests < total.maxRequests && size <= total.maxBytes - total.bytes;
       boolean fitsShare =
           requests < total.maxRequests / OWN_SHARE && size <= total.maxBytes / OWN_SHARE - bytes;
@@ -71,7 +73,7 @@ final class WriteAdmission {
 
   /** Counts a request out. */
   void leave(long size) {
-    synchronized (total) {
+    try (var _ = total.lock.hold()) {
       count(-1, -size);
     }
   }
@@ -85,7 +87,7 @@ final class WriteAdmission {
 
   /** The counts of this group, and the limits of the node. */
   NodeStatistics.InFlight now() {
-    synchronized (total) {
+    try (var _ = total.lock.hold()) {
       return new NodeStatistics.InFlight(requests, total.maxRequests, bytes, total.maxBytes);
     }
   }

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.write;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
@@ -56,13 +57,15 @@ public final class WriteSessions {
   private static final Duration SOON = Duration.ofSeconds(1);
   private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
 
+  private final ShortLock lock = new ShortLock();
+
   // Immutable after construction.
   private final BiFunction<ByteString, Deadline, CompletableFuture<Reply>> log;
   private final Scheduler scheduler;
   private final Duration timeToLive;
   private final LongSupplier nanoTime;
 
-  // guarded by this
+  // guarded by lock
   private final Deque<ClientSession> retired = new ArrayDeque<>();
   private @Nullable ClientSession current;
   private @Nullable CompletableFuture<Void> opening;
@@ -91,7 +94,7 @@ public final class WriteSessions {
   @Nullable SequenceNumber poll() {
     List<ClientSession> ends = new ArrayList<>();
     SequenceNumber ticket;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       ticket = closed == null ? take(nanoTime.getAsLong(), ends) : null;
     }
     ends.forEach(this::end);
@@ -109,7 +112,7 @@ public final class WriteSessions {
     }
     CompletableFuture<Void> open;
     boolean mine = false;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       Supplier<KvException> reason = closed;
       if (reason != null) {
         return CompletableFuture.failedFuture(reason.get());
@@ -169,23 +172,27 @@ public final class WriteSessions {
             });
   }
 
-  private synchronized void opened(@Nullable Outcome outcome, long sent) {
-    opening = null;
-    if (outcome instanceof Outcome.Committed committed) {
-      current = new ClientSession(committed.commitTs(), sent);
-      if (!ticking) {
-        ticking = true;
-        tickLater();
+  private void opened(@Nullable Outcome outcome, long sent) {
+    try (var _ = lock.hold()) {
+      opening = null;
+      if (outcome instanceof Outcome.Committed committed) {
+        current = new ClientSession(committed.commitTs(), sent);
+        if (!ticking) {
+          ticking = true;
+          tickLater();
+        }
       }
     }
   }
 
   /** The state machine does not know this session: no write shall use it any more. */
-  synchronized void expired(ClientSession session) {
-    if (current == session) {
-      current = null;
+  void expired(ClientSession session) {
+    try (var _ = lock.hold()) {
+      if (current == session) {
+        current = null;
+      }
+      retired.remove(session);
     }
-    retired.remove(session);
   }
 
   // ---- signs of life -------------------------------------------------------------------------
@@ -198,7 +205,7 @@ public final class WriteSessions {
   void tick() {
     List<ClientSession> ends = new ArrayList<>();
     List<ClientSession> keep = new ArrayList<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (closed != null) {
         return;
       }
@@ -270,7 +277,7 @@ public final class WriteSessions {
    */
   public void close(Supplier<KvException> reason, Duration maxWait) {
     List<ClientSession> ends = new ArrayList<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       closed = reason;
       if (current != null) {
         retired.add(current);

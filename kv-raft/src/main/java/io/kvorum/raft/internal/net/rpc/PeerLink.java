@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.net.rpc;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -66,9 +67,9 @@ final class PeerLink {
   private final PeerRequest probe;
   private final long silenceMillis;
   private final Ticker ticker;
-  private final Object mutex = new Object();
+  private final ShortLock lock = new ShortLock();
 
-  // guarded by mutex
+  // guarded by lock
   private @Nullable Connection current;
   private long retryAtNanos;
   private @Nullable String problem;
@@ -185,7 +186,7 @@ final class PeerLink {
    */
   void poll() {
     Connection connection;
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       connection = current;
     }
     if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
@@ -200,7 +201,7 @@ final class PeerLink {
    * long ago to tell.
    */
   Optional<String> problem() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
           ? Optional.ofNullable(problem)
           : Optional.empty();
@@ -209,7 +210,7 @@ final class PeerLink {
 
   /** See {@link PeerLinks#needsProbe}. */
   boolean needsProbe() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return current == null
           || (current.owed.get() == 0
               && (problem != null || ticker.nanos() - current.heardNanos > PROOF_NANOS));
@@ -218,7 +219,7 @@ final class PeerLink {
 
   /** See {@link PeerLinks#isSending}. */
   boolean isSending() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return current != null && current.isSending();
     }
   }
@@ -229,14 +230,14 @@ final class PeerLink {
   }
 
   boolean isClosed() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return end != null;
     }
   }
 
   void close(String why) {
     Connection last;
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       end = why;
       last = current;
       current = null;
@@ -294,7 +295,7 @@ final class PeerLink {
   }
 
   private void noteError(@Nullable String why) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       problem = why;
       if (why != null) {
         retryAtNanos = ticker.nanos();
@@ -303,7 +304,7 @@ final class PeerLink {
   }
 
   private Connection connection() throws NeverSentException {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       if (end != null) {
         throw new NeverSentException(end, null);
       }
@@ -318,7 +319,7 @@ final class PeerLink {
   }
 
   private void failed(Connection connection, Throwable cause) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       if (current != connection) {
         return;
       }

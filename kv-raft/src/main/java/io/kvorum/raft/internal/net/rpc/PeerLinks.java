@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.net.rpc;
 
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.Map;
 import java.util.SortedMap;
@@ -189,7 +190,14 @@ public final class PeerLinks implements Peers, AutoCloseable {
   public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
     if (closed) { // also where there was no connection yet
       return CompletableFuture.failedFuture(new NeverSentException(CLOSING, null));
+    } else if (Thread.currentThread().isVirtual()) { // gRPC shares monitors with its event loops
+      return CompletableFuture.completedFuture(request)
+          .thenComposeAsync(same -> send(peer, same), Scheduler.SYSTEM::offCarrier);
     }
+    return send(peer, request);
+  }
+
+  private CompletableFuture<PeerAnswer> send(String peer, PeerRequest request) {
     PeerLink link = links.get(peer);
     if (link != null && link.isClosed()) { // another group has found that the peer has moved
       link = shared.get(peer);

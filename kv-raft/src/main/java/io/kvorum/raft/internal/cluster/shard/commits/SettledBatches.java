@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.shard.commits;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
@@ -22,13 +23,14 @@ public final class SettledBatches {
 
   private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final Map<String, List<TransactionId>> waiting = new HashMap<>(); // guarded by this
+  private final ShortLock lock = new ShortLock();
+  private final Map<String, List<TransactionId>> waiting = new HashMap<>(); // guarded by lock
 
   /** All participants of a transaction have committed their parts. */
   void add(Shard coordinator, TransactionId id) {
     int count;
     List<TransactionId> batch;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       batch = waiting.computeIfAbsent(coordinator.name(), group -> new ArrayList<>());
       batch.add(id);
       count = batch.size();
@@ -45,7 +47,7 @@ public final class SettledBatches {
 
   private void sendIfWaiting(Shard coordinator, List<TransactionId> batch) {
     boolean waits;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       waits = waiting.remove(coordinator.name(), batch);
     }
     if (waits) {

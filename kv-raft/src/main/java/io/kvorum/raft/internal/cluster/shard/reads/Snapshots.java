@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.ReadKeys;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.client.txn.KeySet;
@@ -72,10 +73,11 @@ public final class Snapshots {
   /** How often a round validates before it holds up writers, and how often while it does. */
   private static final int ATTEMPTS = 3;
 
+  private final ShortLock lock = new ShortLock();
   private final ShardDirectory shards;
   private final TimestampPush pushes;
   private final @Nullable TimestampSource nodes;
-  private final Map<Question, Waiters> waiting = new HashMap<>(); // guarded by this
+  private final Map<Question, Waiters> waiting = new HashMap<>(); // guarded by lock
 
   /**
    * @param nodes finds timestamps for a client, which may not hold up writes; null on a node
@@ -131,18 +133,23 @@ public final class Snapshots {
         .whenComplete((found, error) -> leave(question));
   }
 
-  private synchronized SharedRounds<Map<String, Long>> join(Question question) {
-    Waiters waiters =
-        waiting.computeIfAbsent(
-            question,
-            first ->
-                new Waiters(new SharedRounds<>(shards.scheduler(), () -> new Round(first).run())));
-    waiters.count++;
-    return waiters.rounds;
+  private SharedRounds<Map<String, Long>> join(Question question) {
+    try (var _ = lock.hold()) {
+      Waiters waiters =
+          waiting.computeIfAbsent(
+              question,
+              first ->
+                  new Waiters(
+                      new SharedRounds<>(shards.scheduler(), () -> new Round(first).run())));
+      waiters.count++;
+      return waiters.rounds;
+    }
   }
 
-  private synchronized void leave(Question question) {
-    waiting.computeIfPresent(question, (same, waiters) -> --waiters.count == 0 ? null : waiters);
+  private void leave(Question question) {
+    try (var _ = lock.hold()) {
+      waiting.computeIfPresent(question, (same, waiters) -> --waiters.count == 0 ? null : waiters);
+    }
   }
 
   private CompletableFuture<Map<String, Long>> collect(

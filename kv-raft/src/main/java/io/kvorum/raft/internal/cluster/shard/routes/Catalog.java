@@ -8,6 +8,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.CachedReader;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
@@ -30,6 +31,7 @@ public final class Catalog {
 
   private static final long CONFLICT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
+  private final ShortLock lock = new ShortLock();
   private final GroupClient first;
   private final @Nullable RouteCopy copy;
   private final Executor threads;
@@ -69,7 +71,7 @@ public final class Catalog {
   /** Loads the catalog from this view of the first group's store. */
   public Optional<RouteTable> load(StoreReader store) {
     Optional<StateReads.Routes> stored = StateReads.routes(store);
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       RouteTable before = known;
       if (stored.isPresent() && (before == null || stored.get().version() > before.version())) {
         RouteTable newer = RouteFormat.decode(stored.get().version(), stored.get().content());
