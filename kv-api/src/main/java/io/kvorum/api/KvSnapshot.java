@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.StoreInternals;
+
 /**
- * One state of the store, which stays readable until it is closed. It outlasts the retention and a
- * change of leader. Any thread may use it. {@link ReplicatedKv#snapshot()} opens it.
+ * One state of the store, which stays readable until it is closed. It outlasts the retention and
+ * every change of leader and members. Any thread may use it. {@link ReplicatedKv#snapshot()} opens
+ * it.
  *
  * <p>An open snapshot delays no write, but the replicas keep all versions from its timestamp on. So
  * they end it a minute after they last heard from its node or client. They also end a snapshot that
@@ -11,11 +14,14 @@ package io.kvorum.api;
  * diskReserve} free; the holder then logs a warning. Reads succeed until the versions are
  * collected, and then throw {@link ReadTimestampCompactedException}; they never see another state.
  *
- * <p>The node or client tells each group once a second that it holds the timestamp. That costs no
+ * <p>A snapshot that is never closed ends once neither it nor its {@link #options()} can be
+ * reached, and a warning tells where it was opened. Its timestamp alone does not keep it.
+ *
+ * <p>The node or client tells each group once a second which is its oldest snapshot. That costs no
  * log entry, so a client that may only read can open a snapshot. The snapshot stays when a range
  * moves, but can no longer read the keys that a retired group held. It also stays when a replica
- * restarts: that replica collects no versions for a minute, or for the retention if that is
- * shorter, until it has heard from the holders.
+ * restarts or gets a vote: that replica collects no versions for a minute, or for the retention if
+ * that is shorter, until it has heard from the holders.
  *
  * <p>A queue's view of one timestamp takes it as the present: it decides {@code age()}, and which
  * jobs are still delayed. The timestamp of {@link ReplicatedKv#snapshot()} is that of the newest
@@ -34,13 +40,13 @@ package io.kvorum.api;
  */
 public final class KvSnapshot implements AutoCloseable {
 
-  private final long timestamp;
+  private final ReadOptions.At state;
   private final Runnable release;
   private volatile boolean isClosed;
 
-  KvSnapshot(long timestamp, Runnable release) {
-    this.timestamp = timestamp;
-    this.release = release;
+  KvSnapshot(long timestamp, StoreInternals store) {
+    this.state = new ReadOptions.At(timestamp);
+    this.release = store.hold(state);
   }
 
   /**
@@ -52,12 +58,12 @@ public final class KvSnapshot implements AutoCloseable {
     if (isClosed) {
       throw new IllegalStateException("the snapshot is closed");
     }
-    return ReadOptions.at(timestamp);
+    return state;
   }
 
   /** Returns its read timestamp. A watch after it continues from this state without a gap. */
   public long timestamp() {
-    return timestamp;
+    return state.timestamp();
   }
 
   /** Lets the replicas collect its versions. Does not block; a second call does nothing. */
@@ -69,6 +75,6 @@ public final class KvSnapshot implements AutoCloseable {
 
   @Override
   public String toString() {
-    return "snapshot at " + timestamp;
+    return "snapshot at " + timestamp();
   }
 }

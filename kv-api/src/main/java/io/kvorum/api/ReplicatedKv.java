@@ -344,13 +344,14 @@ public interface ReplicatedKv {
   /**
    * Opens a snapshot of the newest state, linearizable. The caller must close it.
    *
-   * @throws OverloadedException if 10,000 snapshots are open in a group
+   * @throws OverloadedException if 10,000 snapshots are open in this node or client, or so many of
+   *     a group's open snapshots are younger than a minute
    * @since 0.11
    */
   default KvSnapshot snapshot() {
     ReplicatedKv call = withOneDeadline();
     long newest = call.readTimestamp();
-    return new KvSnapshot(newest, StoreInternals.of(call).hold(newest));
+    return new KvSnapshot(newest, StoreInternals.of(call));
   }
 
   /**
@@ -383,7 +384,7 @@ public interface ReplicatedKv {
     ReplicatedKv call = withOneDeadline();
     // A read refuses a timestamp that this store has not had.
     var _ = call.exists(new byte[0], ReadOptions.at(timestamp));
-    return new KvSnapshot(timestamp, StoreInternals.of(call).hold(timestamp));
+    return new KvSnapshot(timestamp, StoreInternals.of(call));
   }
 
   /** Returns the newest value as a stream, linearizable, or null if there is none. */

@@ -2,6 +2,7 @@
 package io.kvorum.api.internal;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.time.Duration;
@@ -36,8 +37,11 @@ public interface StoreInternals extends ReadCounts {
   /** Makes a write that does no harm beside the body of a transaction, even if that runs again. */
   long besideBody(LongSupplier write);
 
-  /** Keeps a timestamp readable until the result is run, once or more often. */
-  Runnable hold(long timestamp);
+  /**
+   * Keeps a state readable until the result is run, once or more often, or until neither the result
+   * nor the argument can be reached.
+   */
+  Runnable hold(ReadOptions.At state);
 
   /**
    * As {@link #hold}, for the keys of a range. It does not wait, and sends nothing if the result is

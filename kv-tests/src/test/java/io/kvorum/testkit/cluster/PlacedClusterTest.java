@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
@@ -24,6 +25,7 @@ import io.kvorum.testkit.simulation.TestWorld;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +142,31 @@ final class PlacedClusterTest {
     awaitMoreWrites();
     assertNothingLost(node(3).kv());
     assertThat(nodes.values()).allMatch(node -> node.failure().isEmpty());
+  }
+
+  @Test
+  void aLearnerKnowsAnOpenSnapshotAndKeepsItAsTheLeader() {
+    Duration retention = Duration.ofSeconds(2);
+    builder(0).replicas(3).init();
+    start(0, 1, 2);
+    awaitVoters(FIRST_THREE);
+    nodes.put(3, builder(3).replicas(3).retention(retention).start());
+    until(() -> node(3).ready().isYes());
+    var _ = node(1).kv().put(bytes("k"), bytes("old"));
+    try (KvSnapshot snapshot = node(1).kv().snapshot()) {
+      var _ = node(1).kv().put(bytes("k"), bytes("new"));
+      until(() -> node(3).statistics().oldestSnapshot().isPresent());
+
+      node(2).cluster().drain("kv-0", PATIENCE);
+      awaitVoters(List.of("kv-1", "kv-2", "kv-3"));
+      node(3).transferLeadership("kv-3", PATIENCE);
+
+      await()
+          .during(retention.multipliedBy(3))
+          .atMost(PATIENCE)
+          .until(
+              () -> Arrays.equals(node(3).kv().get(bytes("k"), snapshot.options()), bytes("old")));
+    }
   }
 
   @Test

@@ -116,6 +116,24 @@ class SnapshotTest {
   }
 
   @Test
+  void theNextOldestStaysWhenTheOldestIsClosed() {
+    try (LocalCluster cluster = start()) {
+      ReplicatedKv kv = cluster.awaitFollower().kv();
+      kv.put(KEY, bytes("older"));
+      KvSnapshot older = kv.snapshot();
+      kv.put(KEY, bytes("old"));
+      try (KvSnapshot snapshot = kv.snapshot()) {
+        kv.put(KEY, bytes("new"));
+        await().pollDelay(65, SECONDS).atMost(90, SECONDS).until(() -> true); // its own hold ends
+        older.close();
+        awaitCollected(cluster, older);
+        overwriteFor(kv, RETENTION.multipliedBy(2));
+        assertThat(kv.get(KEY, snapshot.options())).isEqualTo(bytes("old"));
+      }
+    }
+  }
+
+  @Test
   void itEndsWithItsHolder() {
     try (LocalCluster cluster = start()) {
       KvNode node = cluster.awaitLeader();

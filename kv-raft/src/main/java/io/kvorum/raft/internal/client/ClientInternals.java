@@ -47,14 +47,16 @@ record ClientInternals(
   }
 
   @Override
-  public Runnable hold(long timestamp) {
-    return HeldSnapshot.open(
-        () -> groups(KeyRange.all(), timestamp), timestamp, router.scheduler(), client.deadline());
+  public Runnable hold(ReadOptions.At state) {
+    long timestamp = state.timestamp(); // the groups must not keep the state reachable
+    return router
+        .snapshots()
+        .open(() -> groups(KeyRange.all(), timestamp), state, client.deadline());
   }
 
   @Override
   public Runnable holdIfSlow(KeyRange range, long timestamp) {
-    return HeldSnapshot.openSoon(() -> groups(range, timestamp), timestamp, router.scheduler());
+    return router.snapshots().openSoon(() -> groups(range, timestamp), timestamp);
   }
 
   @Override

@@ -58,6 +58,7 @@ public final class Router implements TimestampSource {
   private final StoreId storeId;
   private final Transactions transactions;
   private final StoreLeases leases;
+  private final HeldSnapshots snapshots;
   private final OwnerRegister owners;
   private final Map<OwnerCalls.Asked, CompletableFuture<Void>> admissions =
       new ConcurrentHashMap<>();
@@ -87,6 +88,7 @@ public final class Router implements TimestampSource {
     this.skipped = skipped;
     this.oneRange = new OneRange(group, threads, scheduler, observation.counts());
     this.routes = oneRange;
+    this.snapshots = new HeldSnapshots(scheduler);
     this.owners = new OwnerRegister(group, true, scheduler);
     this.stores = new ConcurrentHashMap<>(Map.of(owners, this));
     this.storeId = storeId;
@@ -103,6 +105,7 @@ public final class Router implements TimestampSource {
     this.skipped = alone.skipped;
     this.oneRange = alone.oneRange;
     this.routes = routes;
+    this.snapshots = alone.snapshots;
     this.owners =
         storeId == alone.storeId ? alone.owners : new OwnerRegister(group, false, scheduler);
     this.stores = alone.stores;
@@ -347,6 +350,10 @@ public final class Router implements TimestampSource {
 
   StoreLeases leases() {
     return leases;
+  }
+
+  HeldSnapshots snapshots() {
+    return snapshots;
   }
 
   OwnerRegister owners() {

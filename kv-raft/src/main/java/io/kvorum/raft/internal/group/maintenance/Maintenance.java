@@ -67,7 +67,7 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private final SnapshotHolds holds;
 
   /** Until then, by {@link #retentionNanos}, snapshots may be open that this replica has missed. */
-  private final long knowsHoldsAt;
+  private volatile long knowsHoldsAt;
 
   private volatile @Nullable Quiet quiet;
 
@@ -166,6 +166,9 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   private void poll() {
     if (worker.isStopping()) {
       return;
+    }
+    if (!server.voters().current().contains(server.self())) { // no holder waits for a learner
+      knowsHoldsAt = retentionNanos() + holds.learningTime().toNanos();
     }
     clocks.turn(/* mayStep= */ !server.isReadyLeader());
     Quiet known = quiet;

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.maintenance;
 
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -19,8 +20,9 @@ import java.util.function.LongSupplier;
 
 /*
  * Implementation notes. Holds are not in the log: a client that may only read can have them, and
- * they cost no write. Each voter keeps them instead, so the next leader has them already. A voter
- * that has restarted lacks them until their holders renew them, and raises no watermark meanwhile.
+ * they cost no write. Each member keeps them instead, so the next leader has them already. A voter
+ * that has restarted or is new may lack them until their holders renew them, and raises no watermark
+ * meanwhile.
  *
  * No result depends on a hold. If one is lost, the watermark passes, and reads are refused.
  */
@@ -34,16 +36,17 @@ public final class SnapshotHolds {
   /** A hold that is not repeated ends after this time. */
   static final Duration TIME_TO_LIVE = Duration.ofMinutes(1);
 
-  static final int MOST = 10_000;
+  public static final int MOST = 10_000;
 
   private static final int MAX_HOLDER_CHARS = 200;
 
+  private final ShortLock lock = new ShortLock();
   private final Duration retention;
   private final LongSupplier watermark;
   private final BooleanSupplier isDiskTight;
   private final Ticker ticker;
 
-  private final Map<Long, Hold> holds = new HashMap<>(); // guarded by this
+  private final Map<Long, Hold> holds = new HashMap<>(); // guarded by lock
 
   private record Hold(long timestamp, String holder, long openedNanos, long renewedNanos) {}
 
@@ -69,7 +72,7 @@ public final class SnapshotHolds {
     Duration open = Duration.ofMillis(hold.getOpenMillis());
     boolean mustEnd = open.compareTo(retention) >= 0 && isDiskTight.getAsBoolean();
     long now = ticker.nanos();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       boolean isNew = holds.remove(hold.getId()) == null;
       if (hold.getEnds()) {
         return;
@@ -79,8 +82,8 @@ public final class SnapshotHolds {
         throw new ReadTimestampCompactedException(
             "the disk of a replica is nearly full, and the snapshot keeps old versions on it",
             oldest);
-      } else if (isNew && holds.size() >= MOST) {
-        throw new OverloadedException(MOST + " snapshots are open already; close some", RENEWAL);
+      } else if (isNew && holds.size() >= (isRenewal(hold) ? 2 * MOST : MOST)) {
+        throw tooMany();
       }
       String holder = hold.getHolder();
       holds.put(
@@ -93,20 +96,32 @@ public final class SnapshotHolds {
     }
   }
 
-  /** The snapshot with the lowest timestamp. */
-  public synchronized Optional<NodeStatistics.Snapshot> oldest() {
-    long now = ticker.nanos();
-    holds.values().removeIf(hold -> now - hold.renewedNanos() >= TIME_TO_LIVE.toNanos());
-    return holds.values().stream()
-        .min(
-            Comparator.comparingLong(Hold::timestamp)
-                .thenComparingLong(hold -> hold.openedNanos() - now))
-        .map(hold ->
-            new NodeStatistics.Snapshot(
-                hold.timestamp(), hold.holder(), Duration.ofNanos(now - hold.openedNanos())));
+  /** Whether a hold stands for all snapshots of a process, and not for one that is just opening. */
+  public static boolean isRenewal(HoldProto hold) {
+    return hold.getOpenMillis() > 0;
   }
 
-  /** How long a replica that has started with data waits for the renewals. */
+  /** The refusal of a snapshot beyond {@link #MOST}. */
+  public static OverloadedException tooMany() {
+    return new OverloadedException(MOST + " snapshots are open already; close some", RENEWAL);
+  }
+
+  /** The snapshot with the lowest timestamp. */
+  public Optional<NodeStatistics.Snapshot> oldest() {
+    try (var _ = lock.hold()) {
+      long now = ticker.nanos();
+      holds.values().removeIf(hold -> now - hold.renewedNanos() >= TIME_TO_LIVE.toNanos());
+      return holds.values().stream()
+          .min(
+              Comparator.comparingLong(Hold::timestamp)
+                  .thenComparingLong(hold -> hold.openedNanos() - now))
+          .map(hold ->
+              new NodeStatistics.Snapshot(
+                  hold.timestamp(), hold.holder(), Duration.ofNanos(now - hold.openedNanos())));
+    }
+  }
+
+  /** How long a replica that has started with data, or has got its vote, waits for the renewals. */
   Duration learningTime() {
     return Collections.min(List.of(retention, TIME_TO_LIVE));
   }

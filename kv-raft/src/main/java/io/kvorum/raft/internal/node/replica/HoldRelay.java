@@ -13,7 +13,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Brings the hold of a snapshot to all voters. Its holder needs to reach only one member. */
+/** Brings the hold of a snapshot to all members. Its holder needs to reach only one member. */
 record HoldRelay(SnapshotHolds own, RaftGroup server, PeerLinks links, Scheduler scheduler) {
 
   /** Fails if this replica or a voter that answers refuses the hold. */
@@ -23,17 +23,24 @@ record HoldRelay(SnapshotHolds own, RaftGroup server, PeerLinks links, Scheduler
       return CompletableFuture.completedFuture(null);
     }
     CallProto call = CallProto.newBuilder().setHold(hold.toBuilder().setIsRelayed(true)).build();
+    if (SnapshotHolds.isRenewal(hold)) { // a learner may lead later, but has no say now
+      server.configuration().learners().keySet().stream()
+          .filter(learner -> !learner.equals(server.self()))
+          .forEach(learner -> {
+            var _ = ask(learner, call);
+          });
+    }
     return CompletableFuture.allOf(
         server.others().stream()
             .map(voter -> ask(voter, call))
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /* A voter that is away gets a later renewal. */
-  private CompletableFuture<?> ask(String voter, CallProto call) {
+  /* A member that is away gets a later renewal. */
+  private CompletableFuture<?> ask(String member, CallProto call) {
     return scheduler
         .orTimeout(
-            CallEffect.READS.call(links, voter, call),
+            CallEffect.READS.call(links, member, call),
             server.electionMinMillis(),
             TimeUnit.MILLISECONDS)
         .handle((result, error) -> {

@@ -20,7 +20,7 @@ import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.Batch;
-import io.kvorum.raft.internal.client.HeldSnapshot;
+import io.kvorum.raft.internal.client.HeldSnapshots;
 import io.kvorum.raft.internal.client.group.WriteResults;
 import io.kvorum.raft.internal.cluster.shard.routes.RouteTable;
 import io.kvorum.raft.internal.cluster.shard.routes.Shard;
@@ -115,8 +115,9 @@ final class RangeMigration {
   long run(long after) {
     // The copy may outlast the retention.
     Runnable release =
-        HeldSnapshot.open(
-            () -> List.of(from.access()), from.lastCommitTs(), from.scheduler(), deadline());
+        new HeldSnapshots(from.scheduler())
+            .open(
+                () -> List.of(from.access()), new ReadOptions.At(from.lastCommitTs()), deadline());
     throttle.start(remaining);
     boolean hasNextPiece = false;
     try {
