@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.Mutation;
@@ -40,6 +41,7 @@ final class LostSchemaWriteTest {
       tail.carriedOut(0, List.of(lost), List.of(new Outcome.Conflict(ConflictKind.READ, key)));
       long next = kv.put(new byte[] {1}, key).position().index() + 1;
       tail.appended(next + 10, Commands.of(lost));
+      await().until(() -> tail.viewAt(kv.readTimestamp()).has(key));
 
       List<Boolean> sawIt = new ArrayList<>();
       kv.transact(tx -> {

@@ -8,7 +8,6 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -26,16 +25,17 @@ final class LastWrites {
   private byte @Nullable [] pending;
 
   /**
+   * @param pendingKeys in the direction of the walk
    * @param pendingWrite what the pending writes make of a key; null if they leave it as it is
    */
   LastWrites(
       NavigableMap<byte[], Mutation> ownWrites,
-      NavigableSet<byte[]> pendingKeys,
+      Iterator<byte[]> pendingKeys,
       Function<byte[], @Nullable Mutation> pendingWrite,
       boolean reverse) {
     this.order = reverse ? (a, b) -> Arrays.compareUnsigned(b, a) : Arrays::compareUnsigned;
     this.ownWrites = (reverse ? ownWrites.descendingMap() : ownWrites).values().iterator();
-    this.pendingKeys = reverse ? pendingKeys.descendingIterator() : pendingKeys.iterator();
+    this.pendingKeys = pendingKeys;
     this.pendingWrite = pendingWrite;
     this.own = nextOf(this.ownWrites);
     this.pending = nextOf(this.pendingKeys);

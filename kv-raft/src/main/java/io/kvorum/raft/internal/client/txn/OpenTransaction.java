@@ -30,10 +30,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -60,9 +61,6 @@ import org.jspecify.annotations.Nullable;
 public final class OpenTransaction extends TransactionAttempt implements RunKeys {
 
   private static final byte[] NOTHING = {};
-
-  /** The most bytes that one request assumes. Each replica logs and compares them once more. */
-  private static final int MAX_ASSUMED_BYTES = 16 * 1024;
 
   /** The entries of one step of a count that must scan. */
   private static final int SCANNED_KEYS = 60;
@@ -108,6 +106,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
 
   private final ReadRanges readRanges = new ReadRanges();
   private TailView pending = TailView.EMPTY;
+  private byte @Nullable [] unassumable;
 
   /** The pending writes that the body has read one by one, or replaced. */
   private final NavigableMap<byte[], Mutation> assumed = new TreeMap<>(Arrays::compareUnsigned);
@@ -185,6 +184,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
 
   @Override
   void release() {
+    var _ = assumePending();
     snapshot.clear();
   }
 
@@ -343,22 +343,29 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
   }
 
   /**
-   * Adds the pending writes that the body has replaced to the assumed ones. Call this after its
-   * end.
+   * Adds the pending writes that the body has replaced to the assumed ones, and lets the others go.
+   * Call this after its end, once or more often.
    *
    * @return a key on whose pending write the run depends in a way that no request can assume, so
    *     that the run must be dropped; null if there is none
    */
   byte @Nullable [] assumePending() {
-    if (pending.isEmpty()) {
-      return null;
+    try {
+      unassumable = pending.isEmpty() ? unassumable : firstUnassumable();
+      return unassumable;
+    } finally {
+      pending.release();
+      pending = TailView.EMPTY;
     }
+  }
+
+  private byte @Nullable [] firstUnassumable() {
     // The log checks ranges against the snapshot only.
     for (KeyRange range :
         Stream.concat(readRanges.keys().stream(), unfinishedScans.stream()).toList()) {
-      NavigableSet<byte[]> keys = pending.keysIn(range);
-      if (!keys.isEmpty()) {
-        return keys.first();
+      byte[] key = pending.firstIn(range, false);
+      if (key != null) {
+        return key;
       }
     }
     // The log compares an assumed key by value only, but these reads have not seen that value.
@@ -378,7 +385,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
       total += write == null ? 0 : TailView.size(write);
       if (write == null
           ? pending.has(key)
-          : !AssumedWrites.canBeAssumed(write) || total > MAX_ASSUMED_BYTES) {
+          : !AssumedWrites.canBeAssumed(write) || total > TailView.MAX_ASSUMED_BYTES) {
         return key;
       }
     }
@@ -631,16 +638,18 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
 
   private LastWrites lastWrites(
       NavigableMap<byte[], Mutation> own, KeyRange range, boolean reverse) {
-    NavigableSet<byte[]> keys = pending.keysIn(range);
     Function<byte[], Mutation> fetched =
         key -> {
           if (store.isRemote() && !snapshot.has(key)) { // one request for the updates that follow
-            Set<byte[]> ahead =
-                reverse ? keys.headSet(key, true).descendingSet() : keys.tailSet(key, true);
-            snapshot.prefetch(ahead.stream().filter(pending::needsStored).toList(), List.of());
+            Stream<byte[]> ahead =
+                Stream.concat(
+                    Stream.of(key), pending.keysIn(Ranges.after(range, key, reverse), reverse));
+            snapshot.prefetch(ahead.filter(pending::needsStored).toList(), List.of());
           }
           return stored(key);
         };
+    Iterator<byte[]> keys =
+        pending.isEmpty() ? Collections.emptyIterator() : pending.keysIn(range, reverse).iterator();
     return new LastWrites(own, keys, key -> pending.stateOf(key, fetched), reverse);
   }
 
@@ -790,7 +799,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
       answer.counts()[i] +=
           visible(last) - snapshot.countPresent(last.stream().map(Mutation::key).toList());
     }
-    if (pending.keysIn(span).isEmpty()) {
+    if (pending.firstIn(span, false) == null) {
       counts.keep(query, answer);
     }
     unfinishedScans.remove(span);

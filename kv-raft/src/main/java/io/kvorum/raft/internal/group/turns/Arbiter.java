@@ -8,6 +8,7 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Priority;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
@@ -17,6 +18,7 @@ import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.SerialExecutor;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which requests of one group go into the log now, in this process and as the leader. Each
  * attempt of a request calls {@link #read}, {@link #delayOf}, {@link #admit} and {@link #ended}, in
- * this order. Thread-safe; never blocks.
+ * this order, and the first three as the owner of the pipeline. Thread-safe; never blocks.
  */
 public final class Arbiter {
 
@@ -43,7 +45,7 @@ public final class Arbiter {
   private final LeaderRoute route;
   private final Scheduler scheduler;
   private final LongFunction<Runnable> waiting;
-  private final BiFunction<ByteString, Deadline, CompletableFuture<?>> urgently;
+  private final BiFunction<ByteString, Deadline, CompletableFuture<Reply>> urgently;
   private final long number;
   private final Tail tail;
   private final HotKeys hotKeys;
@@ -59,14 +61,15 @@ public final class Arbiter {
   public Arbiter(
       LeaderRoute route,
       Scheduler scheduler,
+      SerialExecutor pipeline,
       LongFunction<Runnable> waiting,
-      BiFunction<ByteString, Deadline, CompletableFuture<?>> urgently) {
+      BiFunction<ByteString, Deadline, CompletableFuture<Reply>> urgently) {
     this.waiting = waiting;
     this.urgently = urgently;
     this.route = route;
     this.scheduler = scheduler;
     this.number = scheduler.random().nextLong(1, Long.MAX_VALUE);
-    this.tail = new Tail(scheduler);
+    this.tail = new Tail(scheduler, pipeline);
     this.hotKeys = new HotKeys(scheduler);
     this.claims = new Claims(hotKeys, scheduler);
     this.turns = new Turns(this::process, this::leader, scheduler);
@@ -163,10 +166,14 @@ public final class Arbiter {
     tail.clear();
   }
 
-  /** The request of a command; null if contention does not concern it. */
-  public @Nullable PendingRequest read(CommandPart command) {
+  /**
+   * The request of a command; null if contention does not concern it.
+   *
+   * @param leads whether this replica does, and so judges requests of any length
+   */
+  public @Nullable PendingRequest read(CommandPart command, boolean leads) {
     List<Request> requests =
-        tail.isKept() && command.mostBytes() <= Tail.MAX_REQUEST_BYTES
+        tail.isKept() && (leads || command.mostBytes() <= Tail.MAX_REQUEST_BYTES)
             ? Tail.decode(command.command())
             : List.of();
     if (requests.size() != 1) {
@@ -175,7 +182,7 @@ public final class Arbiter {
         && Priority.isReservation(abort.id())) {
       holds.end(abort.id().low());
     }
-    return tail.parse(requests.get(0));
+    return tail.parse(requests.get(0), Long.MAX_VALUE);
   }
 
   /**
@@ -184,7 +191,7 @@ public final class Arbiter {
    */
   public @Nullable CompletableFuture<Boolean> delayOf(PendingRequest request, Deadline deadline) {
     if (request.transaction.priority().reserves()) {
-      holds.begin(request.transaction);
+      holds.begin(request);
     }
     CompletableFuture<Boolean> hold = request.id.kind() == Kind.WRITE ? holds.of(request) : null;
     return hold == null
@@ -194,8 +201,7 @@ public final class Arbiter {
   }
 
   /**
-   * Gives a request its place in the tail, or refuses it. Call this under the lock that orders the
-   * requests on their way.
+   * Gives a request its place in the tail, or refuses it.
    *
    * @param sender the process whose first send this is, or {@link #SENT_BEFORE}
    * @return null if the request is to go on

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class CallTurns<S> {
 
   private static final int MAX_KEYS = 64;
+  private static final List<KeyRange> ALL = List.of(KeyRange.all());
 
   /** The longest wait for pending writes. They may be stuck in a group without a leader. */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -40,6 +42,7 @@ public final class CallTurns<S> {
   private final Deadline deadline;
 
   private volatile Turns.@Nullable Turn turn; // the last one
+  private volatile Executor behindRequests = Runnable::run; // in the group of that turn
   private volatile boolean hasEnded;
   private Standing standing = Standing.FRESH;
   private List<ByteString> lostOn = List.of(); // the newest first
@@ -96,7 +99,7 @@ public final class CallTurns<S> {
     });
     Turns.Turn own = turn;
     if (own != null) {
-      CompletableFuture<Void> _ = sent.thenRun(() -> own.leave(outcome));
+      CompletableFuture<Void> _ = sent.thenRunAsync(() -> own.leave(outcome), behindRequests);
     }
   }
 
@@ -161,6 +164,7 @@ public final class CallTurns<S> {
     Turns.Turn before = turn;
     Turns.Turn next = group.join(keys, standing, deadline, before);
     turn = next;
+    behindRequests = group.tail().behindRequests();
     if (before != null) {
       before.leave(); // only now, so that this call is the next one
     }
@@ -214,7 +218,11 @@ public final class CallTurns<S> {
       return starts.beginFirst(deadline);
     }
     PendingRequest rival =
-        tail.lastWriter(key -> !seesTail || keys.contains(ByteString.copyFrom(key)));
+        tail.underWay()
+            .lastWriterIn(
+                seesTail
+                    ? keys.stream().map(key -> KeyRange.only(key.toByteArray())).toList()
+                    : ALL);
     if (rival == null) {
       return starts.begin(deadline);
     } else if (seesTail && !tail.hasReplica() && rival.startTs() != chainedTs) {
@@ -237,7 +245,7 @@ public final class CallTurns<S> {
     leave();
     List<PendingRequest> rivals = new ArrayList<>();
     for (Arbiter group : run.keySet()) {
-      PendingRequest rival = group.tail().lastWriter(key -> true);
+      PendingRequest rival = group.tail().underWay().lastWriterIn(ALL);
       if (rival != null) {
         rivals.add(rival);
       }

@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A request in the {@link Tail}. A write that cannot conflict is a blind transaction here. */
@@ -19,7 +21,11 @@ public final class PendingRequest {
 
   static final long NOT_COMMITTED = Long.MAX_VALUE;
 
-  /** What a key costs in memory, beside its bytes. */
+  static final long NOWHERE = -1;
+
+  /** What a request and a key cost in memory, beside their bytes. */
+  private static final long REQUEST_OVERHEAD = 256;
+
   private static final int KEY_OVERHEAD = 64;
 
   /** So a stream of readers cannot hold a write back. */
@@ -56,17 +62,11 @@ public final class PendingRequest {
   final CompletableFuture<Boolean> proposed = new CompletableFuture<>();
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-  /** Of the changed keys, and of the other keys that it has read or assumed. */
-  final int[] changedHashes;
-
-  final int[] readHashes;
-
-  /** A Bloom filter of the changed keys. */
-  private final long filter;
-
-  private volatile boolean isTaken;
-
-  // guarded by the tail
+  // of the owner of the pipeline
+  private @Nullable Predicate<byte[]> checked;
+  private boolean isTaken;
+  long place = NOWHERE;
+  long shownAt = NOWHERE; // the place of its writes in the tree
   long index; // of its entry, once a follower has appended it
   long commitTs = NOT_COMMITTED;
   boolean isDoomed;
@@ -87,22 +87,11 @@ public final class PendingRequest {
           .updates()
           .add(update);
     }
-    this.changedHashes = changes.keySet().stream().mapToInt(Arrays::hashCode).toArray();
-    this.readHashes =
-        Stream.concat(
-                transaction.readKeys().stream(), transaction.assumed().stream().map(Mutation::key))
-            .filter(key -> !changes.containsKey(key))
-            .mapToInt(Arrays::hashCode)
-            .toArray();
-    long bits = 0;
-    for (int hash : changedHashes) {
-      bits |= bitsOf(hash);
-    }
-    this.filter = bits;
   }
 
   static long bytesOf(TransactionRequest transaction) {
-    long bytes = 0;
+    // A copy is as long as its source, and only the store has that.
+    long bytes = REQUEST_OVERHEAD + (transaction.copies().isEmpty() ? 0 : Tail.MAX_REQUEST_BYTES);
     for (KeyRange range : transaction.readRanges()) {
       bytes += KEY_OVERHEAD + lengthOf(range.start()) + lengthOf(range.end());
     }
@@ -125,22 +114,25 @@ public final class PendingRequest {
     return bound == null ? 0 : bound.length;
   }
 
-  static long bitsOf(byte[] key) {
-    return bitsOf(Arrays.hashCode(key));
+  /** Tells the keys whose change would defeat it. The result keeps none of its values. */
+  Predicate<byte[]> checkedKeys() {
+    if (checked == null) {
+      Set<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+      keys.addAll(transaction.readKeys());
+      transaction.mutations().forEach(write -> keys.add(write.key()));
+      List<KeyRange> ranges = transaction.readRanges();
+      checked = key -> keys.contains(key) || ranges.stream().anyMatch(one -> one.contains(key));
+    }
+    return checked;
   }
 
-  private static long bitsOf(int hash) {
-    int mixed = hash * 0x9E3779B9;
-    return 1L << (mixed >>> 26) | 1L << (mixed >>> 20);
+  boolean changesOneOf(Predicate<byte[]> keys) {
+    return changes.keySet().stream().anyMatch(keys);
   }
 
-  /**
-   * Null if the request leaves the key alone.
-   *
-   * @param bits {@link #bitsOf(byte[])} the key
-   */
-  @Nullable Change changeOf(byte[] key, long bits) {
-    return (filter & bits) == bits ? changes.get(key) : null;
+  /** Whether its writes will probably take effect, or have. */
+  boolean isLive() {
+    return !isDoomed && id.kind() != Kind.PREPARE && (!isConditional || commitTs != NOT_COMMITTED);
   }
 
   boolean isBlind() {

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.turns;
 
 import static io.kvorum.raft.internal.group.turns.PendingRequest.NOT_COMMITTED;
+import static io.kvorum.raft.internal.group.turns.PendingRequest.NOWHERE;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
@@ -14,40 +15,53 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.turns.PendingRequest.Kind;
 import io.kvorum.raft.internal.group.turns.PendingRequest.RequestName;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.SerialExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Predicate;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.thirdparty.com.google.common.collect.HashMultiset;
+import org.apache.ratis.thirdparty.com.google.common.collect.Multiset;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. The tail is a list. A view of it is a copy of some references, and a lookup
- * passes most requests by their Bloom filters. With hundreds of requests under way, even that is too
- * slow for each prediction, so only a request that shares a key is compared with the others.
+ * Implementation notes. Each request has a place, and the writes of all live requests stand in one
+ * WriteTree. A view is that tree with a range of places, so no question passes over the requests.
  *
- *   committed             open
- *   [ the last commits ]  [ appended by this follower | sent from here, or admitted by this leader ]
+ *   committed              open
+ *   [ at the timestamp ]   [ appended by this follower | sent from here, or admitted by this leader ]
+ *   0                      APPENDED                      SENT
+ *
+ * A surprise, such as an unforeseen conflict, outdates the predictions behind it. They are all made
+ * again in one pass, which the requests of an entry share.
  */
 
 /**
  * The writes of one group that a process knows to be on their way, in the probable order of the
  * log. It is kept only while that pays, see {@link Upkeep}. It only predicts; no result depends on
- * it. Thread-safe; never blocks.
+ * it. Only the owner of the pipeline changes it. Other threads leave their news in the pipeline's
+ * queue and read what was published last, so none of them waits.
  *
- * <p>Invariants: (1) a view holds all writes of a request or none; (2) it holds no request that is
- * predicted to fail; (3) at a replica it is empty while a write that it lacks may matter to it; (4)
- * the tail is bounded in requests and bytes.
+ * <p>Invariants: (1) a view holds all writes of a request or none, and never changes; (2) it holds
+ * no request that is predicted to fail; (3) at a replica it is empty while a write that it lacks
+ * may matter to it; (4) the tail is bounded in bytes, and so are the requests of all views
+ * together.
  */
 public final class Tail {
 
+  /** Of those that have committed. */
   static final int MAX_REQUESTS = 1_024;
+
   static final int MAX_BYTES = 4 << 20;
   static final int MAX_REQUEST_BYTES = 256 << 10;
 
@@ -60,37 +74,77 @@ public final class Tail {
   /** A request overtakes no more, because each place costs a check. */
   private static final int MAX_PASSED = 32;
 
+  /** The views of one generation keep at most twice {@link #MAX_BYTES}. */
+  static final int MAX_GENERATIONS = 4;
+
+  private static final long APPENDED = Long.MAX_VALUE - (1L << 61);
+  private static final long SENT = Long.MAX_VALUE - (1L << 60);
+  private static final long END = Long.MAX_VALUE;
+
+  /** Between two sent requests. Each request that overtakes may halve it. */
+  private static final long GAP = 1 << 20;
+
   private record Entry(long index, ByteString logData) {}
 
-  private final ShortLock lock = new ShortLock();
-  private final Scheduler scheduler;
+  /**
+   * @param evictedTs of the last commit that has left
+   * @param resolvedTs of the last commit whose entry it knows to be carried out
+   * @param oldestStartTs no live open request has read an older snapshot
+   * @param generation rises whenever {@link #MAX_BYTES} have been added
+   */
+  private record Published(
+      @Nullable WriteTree writes,
+      long evictedTs,
+      long resolvedTs,
+      long oldestStartTs,
+      long generation) {}
 
-  /* Appended entries are read at the next question, so an append never waits for the lock. */
+  private final Scheduler scheduler;
+  private final SerialExecutor pipeline;
+
+  /* Appended entries are read at the next question, and most never are. */
   private final Queue<Entry> unread = new ConcurrentLinkedQueue<>();
 
-  /* Changed under lock. */
-  private final Map<RequestName, PendingRequest> byId = new ConcurrentHashMap<>();
-  private volatile boolean isKept;
-
+  private final AtomicLong missedIndex = new AtomicLong(); // of the last entry that was not read
+  private final AtomicLong missedTs =
+      new AtomicLong(); // of the last commit that is not in the tail
   private volatile boolean hasReplica;
-  private volatile long missedIndex; // of the last appended entry that was not read
   private volatile long carriedIndex;
-  private volatile long missedTs; // of the last commit that is not in the tail
+  private volatile long carriedTs; // of the last commit that has changed keys
 
-  // guarded by lock
-  private final Deque<PendingRequest> committed = new ArrayDeque<>(); // the newest first
-  private final List<PendingRequest> open = new ArrayList<>();
-  private List<PendingRequest> finished = new ArrayList<>(); // their waiters are not told yet
-  private KeyCounts keys = new KeyCounts();
+  private final ShortLock lock = new ShortLock();
+  private final Multiset<Long> viewed = HashMultiset.create(); // generations; guarded by lock
+
+  // written by the owner
+  private volatile boolean isKept;
+  private volatile long outdatedFrom = END; // the place from which predictions are out of date
+  private volatile Published published = new Published(null, 0, 0, END, 0);
+
+  // of the owner
+  private final Map<RequestName, PendingRequest> byId = new HashMap<>();
+  private final Queue<PendingRequest> committed = new ArrayDeque<>(); // the oldest first
+  private final NavigableMap<Long, PendingRequest> open = new TreeMap<>(); // by place
+  private final Queue<PendingRequest> finished = new ArrayDeque<>(); // their waiters are not told
+  private @Nullable WriteTree writes;
+  private long lastAppended = APPENDED;
+  private long lastSent = SENT;
   private long bytes;
+  private long addedBytes;
+  private long evictedTs;
+  private long resolvedTs;
+  private long oldestStartTs = END;
   private Upkeep upkeep = Upkeep.NONE;
   private int added; // since the last review
   private int uses; // conflicts, and requests with assumed writes
-  private long evictedTs;
-  private boolean isReordered; // the predictions are out of date
 
-  public Tail(Scheduler scheduler) {
+  public Tail(Scheduler scheduler, SerialExecutor pipeline) {
     this.scheduler = scheduler;
+    this.pipeline = pipeline;
+  }
+
+  /** Runs a task once the requests that this thread has submitted have their places. */
+  Executor behindRequests() {
+    return pipeline;
   }
 
   /** This process has a replica, which reports all entries of the log. */
@@ -108,28 +162,32 @@ public final class Tail {
    * @param isNeeded whether a call starves without it
    */
   void keep(boolean isNeeded) {
-    try (var _ = lock.hold()) {
-      uses++;
-      upkeep = upkeep.afterConflict(isNeeded);
-      if (!isKept && upkeep.keeps()) {
-        isKept = true;
-        scheduler.later(Upkeep.PERIOD_NANOS, this::review);
-      }
+    pipeline.executeAlone(() -> used(isNeeded));
+  }
+
+  private void used(boolean isNeeded) {
+    uses++;
+    upkeep = upkeep.afterConflict(isNeeded);
+    if (!isKept && upkeep.keeps()) {
+      isKept = true;
+      reviewLater();
     }
   }
 
+  private void reviewLater() {
+    scheduler.later(Upkeep.PERIOD_NANOS, () -> pipeline.executeAlone(this::review));
+  }
+
   private void review() {
-    try (var _ = lock.hold()) {
-      upkeep = upkeep.afterPeriod(added, uses);
-      added = 0;
-      uses = 0;
-      isKept = upkeep.keeps();
-      if (isKept) {
-        scheduler.later(Upkeep.PERIOD_NANOS, this::review);
-        return;
-      }
+    upkeep = upkeep.afterPeriod(added, uses);
+    added = 0;
+    uses = 0;
+    isKept = upkeep.keeps();
+    if (isKept) {
+      reviewLater();
+    } else {
+      forgetAll();
     }
-    clear();
   }
 
   boolean isKept() {
@@ -138,116 +196,142 @@ public final class Tail {
 
   /** Forgets all requests. A new leader may have truncated the log. */
   public void clear() {
-    try (var _ = lock.hold()) {
-      missedTs = Math.max(missedTs, committed.isEmpty() ? 0 : committed.getFirst().commitTs);
-      missedIndex = Math.max(missedIndex, open.stream().mapToLong(p -> p.index).max().orElse(0));
-      unread.clear();
-      finished.addAll(open);
-      open.clear();
-      committed.clear();
-      byId.clear();
-      keys = new KeyCounts();
-      bytes = 0;
-    }
-    applied();
+    pipeline.executeAlone(this::forgetAll);
   }
 
-  // ---- questions -----------------------------------------------------------------------------
+  private void forgetAll() {
+    committed.forEach(request -> raise(missedTs, request.commitTs));
+    open.values().forEach(request -> raise(missedIndex, request.index));
+    for (Entry entry = unread.poll(); entry != null; entry = unread.poll()) {
+      raise(missedIndex, entry.index());
+    }
+    finished.addAll(open.values());
+    open.clear();
+    committed.clear();
+    byId.clear();
+    writes = null;
+    bytes = 0;
+    oldestStartTs = END;
+    publish();
+    tellWaiters();
+  }
 
-  /** The writes that a run at this snapshot is to see. */
+  private static void raise(AtomicLong mark, long value) {
+    long _ = mark.accumulateAndGet(value, Math::max);
+  }
+
+  // ---- questions, of any thread --------------------------------------------------------------
+
+  /** The writes that a run at this snapshot is to see. The run must release them. */
   public TailView viewAt(long readTs) {
-    if (!isKept) {
+    Published now = current();
+    long missed = missedTs.get();
+    if (now.writes == null
+        || now.writes.highest() <= readTs
+        || (hasReplica && !isWhole(now))
+        || readTs < Math.max(missed, now.evictedTs)
+        || Math.min(readTs, carriedTs) > Math.max(missed, now.resolvedTs)) { // it lags behind
       return TailView.EMPTY;
     }
+    long generation = now.generation;
     try (var _ = lock.hold()) {
-      if ((hasReplica && !isWhole()) || readTs < Math.max(missedTs, evictedTs)) {
+      if (!viewed.contains(generation) && viewed.elementSet().size() >= MAX_GENERATIONS) {
         return TailView.EMPTY;
       }
-      List<PendingRequest> above = above(readTs, predicted().size());
-      if (!hasReplica) { // only requests of one snapshot are known to fit together
-        above.removeIf(request -> !request.isBlind() && request.startTs() != readTs);
-      }
-      return new TailView(above);
+      viewed.add(generation);
+    }
+    // Without a replica, only the requests of one snapshot are known to fit together.
+    return new TailView(now.writes, readTs, END, !hasReplica, () -> release(generation));
+  }
+
+  private void release(long generation) {
+    try (var _ = lock.hold()) {
+      viewed.remove(generation);
     }
   }
 
   /** Whether a view shows the writes of all processes, as far as they have come here. */
   public boolean isWhole() {
-    if (!isKept || !hasReplica) {
-      return false;
-    }
-    try (var _ = lock.hold()) {
-      for (PendingRequest request : predicted()) {
-        if (isLive(request) && request.startTs() < missedTs) {
-          return false; // the missed write may have doomed it
-        }
-      }
-      return carriedIndex >= missedIndex;
-    }
+    return isKept && hasReplica && isWhole(current());
   }
 
-  /** The last request that is under way, and changes a key that passes the test. */
-  @Nullable PendingRequest lastWriter(Predicate<byte[]> isWanted) {
-    try (var _ = lock.hold()) {
-      for (int i = predicted().size() - 1; i >= 0; i--) {
-        if (isLive(open.get(i)) && open.get(i).changes.keySet().stream().anyMatch(isWanted)) {
-          return open.get(i);
-        }
-      }
-      return null;
-    }
+  /* A missed write may have doomed the requests that have read an earlier snapshot. */
+  private boolean isWhole(Published now) {
+    return now.oldestStartTs >= missedTs.get() && carriedIndex >= missedIndex.get();
   }
 
-  private static boolean isLive(PendingRequest request) {
-    return !request.isDoomed
-        && request.id.kind() != Kind.PREPARE
-        && (!request.isConditional || request.commitTs != NOT_COMMITTED);
+  /** The writes that have not committed yet, for a short look. */
+  TailView underWay() {
+    return new TailView(current().writes, APPENDED, END);
   }
 
-  /* The writes above a snapshot, the newest first, without the open ones from an index on. */
-  private List<PendingRequest> above(long ts, int end) {
-    List<PendingRequest> above = new ArrayList<>(end);
-    for (int i = end - 1; i >= 0; i--) {
-      if (isLive(open.get(i)) && open.get(i).commitTs > ts) {
-        above.add(open.get(i));
+  private Published current() {
+    if (!unread.isEmpty() || outdatedFrom != END) {
+      if (pipeline.isOwn()) {
+        refresh();
+      } else {
+        pipeline.executeAlone(this::refresh);
       }
     }
-    for (PendingRequest request : committed) {
-      if (request.commitTs <= ts) {
-        break;
-      } else if (isLive(request)) {
-        above.add(request);
-      }
-    }
-    return above;
+    return published;
   }
 
-  private List<PendingRequest> predicted() {
+  // ---- predictions ---------------------------------------------------------------------------
+
+  private void refresh() {
     for (Entry entry = unread.poll(); entry != null; entry = unread.poll()) {
-      read(entry.index(), decode(entry.logData()));
+      read(entry.index(), entry.logData());
     }
-    for (int i = 0; isReordered && i < open.size(); i++) {
-      open.get(i).isDoomed = doomOf(open.get(i), i) != null;
-    }
-    isReordered = false;
-    return open;
+    publish();
   }
 
-  private @Nullable Refusal doomOf(PendingRequest request, int place) {
+  private void publish() {
+    if (outdatedFrom != END) {
+      for (PendingRequest request : open.tailMap(outdatedFrom).values()) {
+        request.isDoomed = doomOf(request, request.place) != null;
+        show(request);
+      }
+      outdatedFrom = END;
+    }
+    published = new Published(writes, evictedTs, resolvedTs, oldestStartTs, addedBytes / MAX_BYTES);
+  }
+
+  private void outdate(long fromPlace) {
+    outdatedFrom = Math.min(outdatedFrom, fromPlace);
+  }
+
+  private @Nullable Refusal doomOf(PendingRequest request, long place) {
     if (request.isBlind() || request.commitTs != NOT_COMMITTED) {
       return null;
     }
-    TailView before =
-        keys.mayLose(request, holds(request))
-            ? new TailView(above(request.startTs(), place))
-            : TailView.EMPTY;
-    Outcome.Conflict conflict =
-        before.conflictOf(request.transaction, request.startTs() >= Math.max(missedTs, evictedTs));
-    return conflict == null ? null : new Refusal(conflict, before.writerOf(conflict.key()));
+    boolean isComplete = request.startTs() >= Math.max(missedTs.get(), evictedTs);
+    return new TailView(writes, request.startTs(), place)
+        .conflictOf(request.transaction, isComplete);
   }
 
-  private boolean holds(PendingRequest request) {
-    return request.equals(byId.get(request.id));
+  /* Brings the tree up to date with the place and the prospects of a request. */
+  private void show(PendingRequest request) {
+    long place = request.isLive() ? request.place : NOWHERE;
+    if (place != request.shownAt) {
+      writes =
+          request.shownAt == NOWHERE ? writes : WriteTree.without(writes, request, request.shownAt);
+      writes = place == NOWHERE ? writes : WriteTree.with(writes, request, place);
+      request.shownAt = place;
+    }
+    if (place > APPENDED) {
+      oldestStartTs = Math.min(oldestStartTs, request.startTs());
+    }
+  }
+
+  private void move(PendingRequest request, long place) {
+    open.remove(request.place);
+    request.place = place;
+    if (place > APPENDED) {
+      open.put(place, request);
+    } else if (place != NOWHERE) {
+      committed.add(request);
+    }
+    show(request);
   }
 
   // ---- the path into the log -----------------------------------------------------------------
@@ -268,28 +352,25 @@ public final class Tail {
     }
   }
 
-  /** The requests of a command; none if the command is too long, or malformed. */
+  /** The requests of a command; none if it is malformed. */
   static List<Request> decode(ByteString command) {
     try {
-      return command.size() > MAX_ENTRY_BYTES ? List.of() : Commands.decode(command).requests();
+      return Commands.decode(command).requests();
     } catch (KvException | InvalidArgumentException e) {
       return List.of(); // the leader refuses it, or the apply stops
     }
   }
 
-  /** Null if the tail cannot hold the request. */
-  @Nullable PendingRequest parse(Request request) {
+  /** Null unless it is a write or a transaction of at most so many bytes. */
+  @Nullable PendingRequest parse(Request request, long maxBytes) {
     RequestName id = idOf(request);
     TransactionRequest transaction = id == null ? null : transactionOf(id, inner(request));
-    return id == null
-            || transaction == null
-            || !transaction.copies().isEmpty()
-            || PendingRequest.bytesOf(transaction) > MAX_REQUEST_BYTES
+    return id == null || transaction == null || PendingRequest.bytesOf(transaction) > maxBytes
         ? null
         : new PendingRequest(id, transaction);
   }
 
-  static Request inner(Request request) {
+  private static Request inner(Request request) {
     return request instanceof Request.Once once ? once.request() : request;
   }
 
@@ -333,66 +414,83 @@ public final class Tail {
     return prepare == null ? null : prepare.transaction.startingAt(TransactionRequest.BLIND);
   }
 
-  /** Gives a request its place. Returns null, unless it is doomed and may be refused. */
+  /**
+   * Gives a request its place, if it fits. Returns null, unless it is doomed and may be refused.
+   * Only for the owner.
+   */
   @Nullable Refusal enter(PendingRequest request, boolean mayRefuse) {
-    try (var _ = lock.hold()) {
-      if (byId.containsKey(request.id)) {
-        return null;
-      }
-      Refusal doom = doomOf(request, predicted().size());
-      if (doom != null && mayRefuse) {
-        uses++;
-        return overtakes(request, doom) ? null : doom;
-      }
-      request.isDoomed = doom != null;
-      var _ = add(request, open.size());
+    var _ = current();
+    if (byId.containsKey(request.id)) {
       return null;
     }
+    Refusal doom = doomOf(request, END);
+    if (doom != null && mayRefuse) {
+      uses++;
+      if (!overtakes(request, doom)) {
+        return doom;
+      }
+    } else {
+      request.isDoomed = doom != null;
+      lastSent += GAP;
+      var _ = add(request, lastSent);
+    }
+    publish();
+    return null;
   }
 
   /* Puts a request before the writers of keys that it has only read, if all of them then commit. */
   private boolean overtakes(PendingRequest request, Refusal atTheEnd) {
-    int place = open.size();
-    for (Refusal doom = atTheEnd; doom != null; doom = doomOf(request, place)) {
-      place = open.indexOf(doom.rival());
-      if (place < Math.max(0, open.size() - MAX_PASSED)
-          || request.changes.containsKey(((Outcome.Conflict) doom.outcome()).key())) {
+    List<PendingRequest> passed = new ArrayList<>(); // the last first
+    Iterator<PendingRequest> earlier = open.descendingMap().values().iterator();
+    for (Refusal doom = atTheEnd; doom != null; doom = doomOf(request, passed.getLast().place)) {
+      if (request.changes.containsKey(((Outcome.Conflict) doom.outcome()).key())) {
         return false;
       }
+      do {
+        if (!earlier.hasNext() || passed.size() == MAX_PASSED) {
+          return false;
+        }
+        passed.add(earlier.next());
+      } while (!passed.getLast().equals(doom.rival()));
     }
-    List<PendingRequest> passed = List.copyOf(open.subList(place, open.size()));
-    if (!passed.stream().allMatch(PendingRequest::mayBeOvertaken)
-        || defeatsOneFrom(place, request)
-        || !add(request, place)) {
+    long behind = passed.getLast().place;
+    long before = Math.max(behind - GAP, earlier.hasNext() ? earlier.next().place : SENT);
+    if (behind - before < 2
+        || !passed.stream().allMatch(PendingRequest::mayBeOvertaken)
+        || passed.stream().anyMatch(later -> request.changesOneOf(later.checkedKeys()))
+        || !add(request, before + (behind - before) / 2)) {
       return false;
     }
     passed.forEach(later -> later.overtaken++);
-    request.passed = passed.get(0).id;
+    request.passed = passed.getLast().id;
     return true;
   }
 
-  private boolean add(PendingRequest request, int place) {
+  private boolean add(PendingRequest request, long place) {
+    if (!isKept || request.bytes > MAX_REQUEST_BYTES) {
+      return false;
+    }
     while (!committed.isEmpty()
         && (committed.size() >= MAX_REQUESTS || bytes + request.bytes > MAX_BYTES)) {
-      evictedTs = committed.getLast().commitTs;
-      forget(committed.removeLast());
+      evictedTs = Math.max(evictedTs, committed.element().commitTs);
+      forget(committed.remove());
     }
-    if (!isKept || open.size() >= MAX_REQUESTS || bytes + request.bytes > MAX_BYTES) {
+    if (bytes + request.bytes > MAX_BYTES) {
       return false;
     }
     added++;
     uses += request.transaction.assumed().isEmpty() ? 0 : 1;
-    open.add(place, request);
     byId.put(request.id, request);
-    keys.add(request);
     bytes += request.bytes;
+    addedBytes += request.bytes;
+    move(request, place);
     return true;
   }
 
   private void forget(PendingRequest request) {
     byId.remove(request.id);
-    keys.remove(request);
     bytes -= request.bytes;
+    move(request, NOWHERE);
   }
 
   /**
@@ -401,18 +499,23 @@ public final class Tail {
    * @param outcome null if it is not known
    */
   void answered(PendingRequest request, @Nullable Outcome outcome) {
-    long ts = timestampOf(outcome);
-    PendingRequest known;
-    try (var _ = lock.hold()) {
-      known = byId.get(request.id);
-      if (known == null || known.commitTs != NOT_COMMITTED) {
-        return;
-      } else if (hasReplica && ts != NOT_COMMITTED) { // the entries before it are still to come
-        known.commitTs = ts;
-        isReordered |= known.isDoomed;
-      } else if (outcome != null || known.index == 0) {
-        finish(known, ts);
-      }
+    if (!request.ended.isDone()) {
+      pipeline.executeAlone(
+          () -> answered(byId.get(request.id), timestampOf(outcome), outcome != null));
+    }
+  }
+
+  private void answered(@Nullable PendingRequest known, long ts, boolean hasOutcome) {
+    if (known == null || known.commitTs != NOT_COMMITTED) {
+      return;
+    } else if (hasReplica && ts != NOT_COMMITTED && ts > resolvedTs) {
+      known.commitTs = ts; // the entries before it are still to come
+      outdate(known.isLive() && !known.isConditional ? END : known.place);
+    } else if (hasOutcome || known.index == 0) {
+      finish(known, hasReplica ? NOT_COMMITTED : ts);
+    }
+    if (outdatedFrom == END) { // else the next question does that, once for many answers
+      publish();
     }
     known.ended.complete(true);
   }
@@ -429,12 +532,16 @@ public final class Tail {
   /* Takes an open request out, and keeps it if it has committed. */
   private void finish(PendingRequest request, long ts) {
     boolean commits = ts != NOT_COMMITTED;
-    isReordered |= (request.isDoomed || request.isConditional) == commits;
-    open.remove(request);
+    if ((request.isDoomed || request.isConditional) == commits) {
+      outdate(request.place);
+    }
     if (commits) {
+      if (hasReplica && open.firstKey() < request.place) {
+        outdate(APPENDED);
+      }
       request.commitTs = ts;
       request.isDoomed = false;
-      committed.addFirst(request);
+      move(request, ts);
     } else {
       forget(request);
     }
@@ -447,107 +554,103 @@ public final class Tail {
     if (isKept && index - carriedIndex <= MAX_UNREAD) {
       unread.add(new Entry(index, logData));
     } else {
-      missedIndex = index;
+      raise(missedIndex, index);
     }
   }
 
-  private void read(long index, List<Request> requests) {
-    if (requests.isEmpty()) {
-      missedIndex = index;
-    }
+  private void read(long index, ByteString logData) {
+    List<Request> requests = logData.size() > MAX_ENTRY_BYTES ? List.of() : decode(logData);
+    boolean isRead = !requests.isEmpty();
     for (Request request : requests) {
-      RequestName id = idOf(request);
-      PendingRequest known = id == null ? null : byId.get(id);
-      PendingRequest pending = known == null ? parse(request) : known;
-      if (pending != null) {
-        place(pending, index);
-      } else if (changesKeys(request)) {
-        missedIndex = index;
-      }
+      PendingRequest pending = find(request);
+      isRead &= pending == null ? !changesKeys(request) : append(pending, index);
+    }
+    if (!isRead) {
+      raise(missedIndex, index);
     }
   }
 
-  /* Behind the appended requests, and before those that were only sent. */
-  private void place(PendingRequest request, long index) {
-    int place = 0;
-    while (place < open.size() && open.get(place).index != 0) {
-      place++;
-    }
-    if (!byId.containsKey(request.id)) {
-      request.isDoomed = doomOf(request, place) != null;
-      missedIndex = add(request, place) ? missedIndex : index;
-      isReordered |= !request.isDoomed && defeatsOneFrom(place + 1, request);
-    } else if (request.index == 0 && open.indexOf(request) > place) {
-      open.remove(request);
-      open.add(place, request);
-      isReordered = true;
-    }
-    request.index = request.index == 0 ? index : request.index;
+  /* The tail's copy of a request, or a new one; null if the tail cannot hold it. */
+  private @Nullable PendingRequest find(Request request) {
+    PendingRequest known = byId.get(idOf(request));
+    return known == null ? parse(request, MAX_REQUEST_BYTES) : known;
   }
 
-  private boolean defeatsOneFrom(int place, PendingRequest request) {
-    TailView writes = new TailView(List.of(request));
-    return keys.mayDefeat(request, holds(request))
-        && open.stream().skip(place).anyMatch(later -> writes.concerns(later.transaction));
+  /* Behind the appended requests, and before those that were only sent. False if it does not fit. */
+  private boolean append(PendingRequest request, long index) {
+    if (request.place == NOWHERE) {
+      request.index = index;
+      request.isDoomed = doomOf(request, SENT) != null;
+      outdate(request.isLive() ? SENT : END);
+      return add(request, ++lastAppended);
+    } else if (request.place > SENT) {
+      request.index = index;
+      outdate(open.higherKey(SENT) == request.place ? END : lastAppended);
+      move(request, ++lastAppended);
+    }
+    return true;
   }
 
   /** The requests of an entry have their outcomes, which cannot be read yet. */
   public void carriedOut(long index, List<Request> requests, List<Outcome> outcomes) {
+    long lastTs = carriedTs;
+    boolean hasConflict = false;
     for (int i = 0; i < outcomes.size(); i++) {
-      if (outcomes.get(i) instanceof Outcome.Conflict) {
-        PendingRequest lost = parse(requests.get(i));
-        keep(lost != null && lost.transaction.priority().reserves());
-      }
+      long ts = timestampOf(outcomes.get(i));
+      lastTs = ts != NOT_COMMITTED && changesKeys(requests.get(i)) ? ts : lastTs;
+      hasConflict |= outcomes.get(i) instanceof Outcome.Conflict;
     }
-    if (isKept) {
-      resolve(index, requests, outcomes);
+    long entryTs = lastTs;
+    carriedTs = entryTs;
+    if (isKept || hasConflict) {
+      pipeline.executeAlone(() -> resolve(index, entryTs, requests, outcomes));
     } else {
-      for (int i = 0; i < outcomes.size(); i++) {
-        miss(requests.get(i), outcomes.get(i));
-      }
+      raise(missedTs, entryTs);
     }
     carriedIndex = index;
   }
 
-  private void miss(Request request, Outcome outcome) {
-    if (timestampOf(outcome) != NOT_COMMITTED && changesKeys(request)) {
-      missedTs = timestampOf(outcome);
+  private void resolve(long index, long entryTs, List<Request> requests, List<Outcome> outcomes) {
+    for (int i = 0; i < outcomes.size(); i++) {
+      if (outcomes.get(i) instanceof Outcome.Conflict) {
+        used(reserves(inner(requests.get(i))));
+      }
     }
+    unread.removeIf(entry -> entry.index() <= index);
+    for (int i = 0; i < outcomes.size(); i++) {
+      long ts = timestampOf(outcomes.get(i));
+      if (!resolve(requests.get(i), ts) && ts != NOT_COMMITTED && changesKeys(requests.get(i))) {
+        raise(missedTs, ts);
+      }
+    }
+    oldestStartTs = END;
+    for (PendingRequest request : List.copyOf(open.values())) {
+      if (request.commitTs <= entryTs || (request.index != 0 && request.index <= index)) {
+        finish(request, NOT_COMMITTED); // truncated, or applied with a checkpoint
+        finished.add(request);
+      } else {
+        show(request);
+      }
+    }
+    resolvedTs = entryTs;
+    publish();
   }
 
-  private void resolve(long index, List<Request> requests, List<Outcome> outcomes) {
-    try (var _ = lock.hold()) {
-      unread.removeIf(entry -> entry.index() <= index);
-      long lastTs = 0;
-      for (int i = 0; i < outcomes.size(); i++) {
-        long ts = timestampOf(outcomes.get(i));
-        lastTs = ts == NOT_COMMITTED ? lastTs : ts;
-        if (!resolve(requests.get(i), ts)) {
-          miss(requests.get(i), outcomes.get(i));
-        }
-      }
-      for (int i = open.size() - 1; i >= 0; i--) { // truncated, or applied with a checkpoint
-        PendingRequest request = open.get(i);
-        if (request.commitTs <= lastTs || (request.index != 0 && request.index <= index)) {
-          finish(request, NOT_COMMITTED);
-          finished.add(request);
-        }
-      }
-    }
+  private static boolean reserves(Request request) {
+    return (request instanceof Request.OnePhase one && one.transaction().priority().reserves())
+        || (request instanceof Request.Prepare part && part.transaction().priority().reserves());
   }
 
   /* False if the tail lacks the request. */
   private boolean resolve(Request request, long ts) {
-    RequestName id = idOf(request);
-    PendingRequest known = id == null ? null : byId.get(id);
+    PendingRequest known = ts == NOT_COMMITTED || !isKept ? byId.get(idOf(request)) : find(request);
     if (known == null) {
-      known = ts == NOT_COMMITTED ? null : parse(request);
-      if (known == null || !add(known, 0)) {
-        return false;
-      }
-      isReordered |= defeatsOneFrom(1, known);
-    }
-    if (open.contains(known)) { // else this is a repetition
+      return false;
+    } else if (known.place == NOWHERE) {
+      known.commitTs = ts;
+      outdate(APPENDED);
+      return add(known, ts);
+    } else if (known.place > APPENDED) { // else this is a repetition
       finish(known, ts);
       finished.add(known);
     }
@@ -568,14 +671,14 @@ public final class Tail {
 
   /** All that was carried out can be read now. */
   public void applied() {
-    List<PendingRequest> ended;
-    try (var _ = lock.hold()) {
-      if (finished.isEmpty()) {
-        return;
-      }
-      ended = finished;
-      finished = new ArrayList<>();
+    if (isKept) { // else its waiters were told when it was dropped
+      pipeline.executeAlone(this::tellWaiters);
     }
-    ended.forEach(request -> request.ended.complete(true));
+  }
+
+  private void tellWaiters() {
+    while (!finished.isEmpty()) {
+      finished.remove().ended.complete(true);
+    }
   }
 }

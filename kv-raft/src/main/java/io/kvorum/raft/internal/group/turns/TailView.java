@@ -11,27 +11,58 @@ import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.turns.PendingRequest.Change;
+import io.kvorum.raft.internal.group.turns.WriteTree.Write;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The writes that will probably commit above one snapshot. Immutable; arrays are not copied. */
 public final class TailView {
 
-  public static final TailView EMPTY = new TailView(List.of());
+  /** The most bytes that one request assumes. Each replica logs and compares them once more. */
+  public static final int MAX_ASSUMED_BYTES = 16 * 1024;
 
-  private final List<PendingRequest> newestFirst;
+  public static final TailView EMPTY = new TailView(null, 0, 0);
 
-  TailView(List<PendingRequest> newestFirst) {
-    this.newestFirst = newestFirst;
+  private final @Nullable WriteTree writes;
+  private final long above;
+  private final long below;
+  private final boolean isOfOneSnapshot;
+  private final Runnable release;
+
+  /** The writes between two places. The place of a commit is its timestamp. */
+  TailView(@Nullable WriteTree writes, long above, long below) {
+    this(writes, above, below, false, () -> {});
+  }
+
+  /**
+   * @param isOfOneSnapshot whether it leaves out the transactions that have not read {@code above}
+   */
+  TailView(
+      @Nullable WriteTree writes,
+      long above,
+      long below,
+      boolean isOfOneSnapshot,
+      Runnable release) {
+    this.writes = writes;
+    this.above = above;
+    this.below = below;
+    this.isOfOneSnapshot = isOfOneSnapshot;
+    this.release = release;
+  }
+
+  /** Ends the use of a view from {@link Tail#viewAt}; once. */
+  public void release() {
+    release.run();
   }
 
   /** The bytes of its key and value. */
@@ -40,33 +71,35 @@ public final class TailView {
   }
 
   public boolean isEmpty() {
-    return newestFirst.isEmpty();
+    return writes == null || writes.highest() <= above;
   }
 
   /** Whether a write of this key is pending. */
   public boolean has(byte[] key) {
-    return writerOf(key) != null;
+    return lastOf(key) != null;
   }
 
-  /** The last request that changes the key; null if there is none. */
-  @Nullable PendingRequest writerOf(byte[] key) {
-    long bits = isEmpty() ? 0 : PendingRequest.bitsOf(key);
-    for (int i = 0; i < newestFirst.size(); i++) {
-      if (newestFirst.get(i).changeOf(key, bits) != null) {
-        return newestFirst.get(i);
-      }
-    }
-    return null;
+  /** The first key of a range, in one direction, of which a write is pending; null if none. */
+  public byte @Nullable [] firstIn(KeyRange range, boolean reverse) {
+    Write first = isEmpty() ? null : find(writes, sideOf(range), reverse, write -> true);
+    return first == null ? null : first.key;
   }
 
-  /** The keys in this range of which a write is pending. */
-  public NavigableSet<byte[]> keysIn(KeyRange range) {
-    if (isEmpty() || range.isEmpty()) {
-      return Collections.emptyNavigableSet();
+  /** All such keys. It finds each one when it is asked for. */
+  public Stream<byte[]> keysIn(KeyRange range, boolean reverse) {
+    return Stream.iterate(
+        firstIn(range, reverse),
+        Objects::nonNull,
+        key -> firstIn(Ranges.after(range, key, reverse), reverse));
+  }
+
+  /** The last request that changes a key of these ranges; null if there is none. */
+  @Nullable PendingRequest lastWriterIn(List<KeyRange> ranges) {
+    Write last = null;
+    for (KeyRange range : ranges) {
+      last = newest(writes, sideOf(range), last);
     }
-    NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
-    newestFirst.forEach(request -> keys.addAll(Ranges.within(request.changes, range).keySet()));
-    return keys;
+    return last == null ? null : last.request;
   }
 
   /** Whether {@link #stateOf} asks for the stored state of this key. */
@@ -98,25 +131,80 @@ public final class TailView {
 
   /* The changes of all requests as one. */
   private Change changeOf(byte[] key) {
-    long bits = PendingRequest.bitsOf(key);
     Deque<Update> updates = new ArrayDeque<>(0);
-    Mutation write = null;
-    for (int i = 0; i < newestFirst.size() && write == null; i++) {
-      Change change = newestFirst.get(i).changeOf(key, bits);
-      if (change != null) {
-        write = change.write();
-        for (int last = change.updates().size() - 1; last >= 0; last--) {
-          updates.addFirst(change.updates().get(last));
-        }
-      }
-    }
-    return new Change(write, List.copyOf(updates));
+    Write base =
+        find(
+            writes,
+            other -> Arrays.compareUnsigned(other, key),
+            true,
+            write -> {
+              write.change().updates().reversed().forEach(updates::addFirst);
+              return write.change().write() != null;
+            });
+    return new Change(base == null ? null : base.change().write(), List.copyOf(updates));
   }
 
-  /** Whether a transaction has read or written one of these keys. */
-  boolean concerns(TransactionRequest transaction) {
-    return transaction.assumed().stream().anyMatch(write -> has(write.key()))
-        || conflictOf(transaction, false) != null;
+  private @Nullable Write lastOf(byte[] key) {
+    return isEmpty()
+        ? null
+        : find(writes, other -> Arrays.compareUnsigned(other, key), true, write -> true);
+  }
+
+  /* Below 0 for a key before the range, and above 0 for one behind it. */
+  private static ToIntFunction<byte[]> sideOf(KeyRange range) {
+    byte[] start = range.start();
+    byte[] end = range.end();
+    return key -> {
+      if (start != null && Arrays.compareUnsigned(key, start) < 0) {
+        return -1;
+      }
+      return end != null && Arrays.compareUnsigned(key, end) >= 0 ? 1 : 0;
+    };
+  }
+
+  /* Walks over the writes of some keys until one is wanted. In reverse, the newest comes first. */
+  private @Nullable Write find(
+      @Nullable WriteTree tree,
+      ToIntFunction<byte[]> keys,
+      boolean reverse,
+      Predicate<Write> wanted) {
+    if (tree == null || tree.highest() <= above || tree.lowest() >= below) {
+      return null;
+    }
+    int side = keys.applyAsInt(tree.write().key);
+    if (side != 0) {
+      return find(side < 0 ? tree.right() : tree.left(), keys, reverse, wanted);
+    }
+    Write found = find(reverse ? tree.right() : tree.left(), keys, reverse, wanted);
+    if (found != null) {
+      return found;
+    }
+    return shows(tree.write()) && wanted.test(tree.write())
+        ? tree.write()
+        : find(reverse ? tree.left() : tree.right(), keys, reverse, wanted);
+  }
+
+  private @Nullable Write newest(
+      @Nullable WriteTree tree, ToIntFunction<byte[]> keys, @Nullable Write known) {
+    long least = known == null ? above : known.place;
+    if (tree == null || tree.highest() <= least) {
+      return known;
+    }
+    Write write = tree.write();
+    int side = keys.applyAsInt(write.key);
+    if (side != 0) {
+      return newest(side < 0 ? tree.right() : tree.left(), keys, known);
+    }
+    Write best = write.place > least && shows(write) ? write : known;
+    return tree.left() != null && tree.left().highest() == tree.highest()
+        ? newest(tree.right(), keys, newest(tree.left(), keys, best))
+        : newest(tree.left(), keys, newest(tree.right(), keys, best));
+  }
+
+  private boolean shows(Write write) {
+    return write.place > above
+        && write.place < below
+        && (!isOfOneSnapshot || write.request.isBlind() || write.request.startTs() == above);
   }
 
   /**
@@ -125,33 +213,38 @@ public final class TailView {
    * @param isComplete whether no other write can lie above the transaction's snapshot
    * @return null if it will probably pass
    */
-  Outcome.@Nullable Conflict conflictOf(TransactionRequest transaction, boolean isComplete) {
+  Tail.@Nullable Refusal conflictOf(TransactionRequest transaction, boolean isComplete) {
     Set<byte[]> assumed = new TreeSet<>(Arrays::compareUnsigned);
     for (Mutation write : transaction.assumed()) {
-      Change found = changeOf(write.key());
+      Write last = lastOf(write.key());
+      Change found = last == null ? null : last.change();
       // Only the store knows the result of an update.
-      if (found.updates().isEmpty()
-          && (found.write() == null ? isComplete : !write.equals(found.write()))) {
-        return new Outcome.Conflict(ConflictKind.READ, write.key());
+      if (found == null ? isComplete : found.updates().isEmpty() && !write.equals(found.write())) {
+        return conflict(ConflictKind.READ, write.key());
       }
       assumed.add(write.key());
     }
     for (Mutation write : transaction.mutations()) {
       if (has(write.key()) && !assumed.contains(write.key())) {
-        return new Outcome.Conflict(ConflictKind.WRITE, write.key());
+        return conflict(ConflictKind.WRITE, write.key());
       }
     }
     for (byte[] key : transaction.readKeys()) {
       if (has(key) && !assumed.contains(key)) {
-        return new Outcome.Conflict(ConflictKind.READ, key);
+        return conflict(ConflictKind.READ, key);
       }
     }
     for (KeyRange range : transaction.readRanges()) {
-      NavigableSet<byte[]> keys = keysIn(range);
-      if (!keys.isEmpty()) {
-        return new Outcome.Conflict(ConflictKind.READ, keys.first());
+      byte[] key = firstIn(range, false);
+      if (key != null) {
+        return conflict(ConflictKind.READ, key);
       }
     }
     return null;
+  }
+
+  private Tail.Refusal conflict(ConflictKind kind, byte[] key) {
+    Write last = lastOf(key);
+    return new Tail.Refusal(new Outcome.Conflict(kind, key), last == null ? null : last.request);
   }
 }

@@ -3,14 +3,12 @@ package io.kvorum.raft.internal.group.turns;
 
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,25 +20,21 @@ final class WriteHolds {
   /** For the way of the refusal to the call, and of its next request back. */
   private static final long TRAVEL_MILLIS = 100;
 
-  /** Further writes pass. A delayed one keeps its place in flight, which other keys need too. */
-  private static final int MAX_WRITES = 512;
-
   private final Scheduler scheduler;
 
   /* By the age of the call. */
   private final Map<Long, Hold> holds = new ConcurrentHashMap<>();
 
-  private record Hold(
-      TransactionRequest run, CompletableFuture<Boolean> ended, AtomicInteger writes) {}
+  private record Hold(Predicate<byte[]> keys, CompletableFuture<Boolean> ended) {}
 
   WriteHolds(Scheduler scheduler) {
     this.scheduler = scheduler;
   }
 
   /** Notes a run that asks for a reservation. A hold is not prolonged. */
-  void begin(TransactionRequest run) {
-    long since = run.priority().since();
-    Hold hold = new Hold(run, new CompletableFuture<>(), new AtomicInteger());
+  void begin(PendingRequest run) {
+    long since = run.transaction.priority().since();
+    Hold hold = new Hold(run.checkedKeys(), new CompletableFuture<>());
     if (holds.size() < InterpreterLimits.RESERVATIONS && holds.putIfAbsent(since, hold) == null) {
       long runMillis = Math.max(0, scheduler.epochMillis() - LogTime.millisOf(run.startTs()));
       long millis =
@@ -63,8 +57,7 @@ final class WriteHolds {
   /** Completes when a plain write may go on; null if it defeats no reserving call. */
   @Nullable CompletableFuture<Boolean> of(PendingRequest write) {
     for (Hold hold : holds.values()) {
-      if (new TailView(List.of(write)).concerns(hold.run())
-          && hold.writes().incrementAndGet() <= MAX_WRITES) {
+      if (write.changesOneOf(hold.keys())) {
         return hold.ended().copy();
       }
     }

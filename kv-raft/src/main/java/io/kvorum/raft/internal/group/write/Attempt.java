@@ -13,16 +13,14 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.turns.PendingRequest;
-import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.observe.EntryTimes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,36 +29,51 @@ import org.jspecify.annotations.Nullable;
  */
 final class Attempt implements ProposalBatcher.Proposal {
 
-  private final Submission owner;
-  private final CommandPart command;
-  private final @Nullable String leader;
-  private final long begun;
-  private final long sender;
-  private final @Nullable PendingRequest request;
-  private volatile boolean isAdmitted;
-  private @Nullable EntryTimes entry; // set before the owner is told that it is applied
+  final Submission write;
 
-  private Attempt(Submission owner, CommandPart command, @Nullable String leader, long begun) {
-    this.owner = owner;
-    this.command = command;
-    this.leader = leader;
-    this.begun = begun;
-    this.sender = owner.sender();
-    this.request = owner.arbiter().read(command);
+  // Set by goesTo, before any other thread knows the attempt.
+  private @Nullable CommandPart command;
+  private @Nullable String leader;
+  private long sender;
+  private @Nullable PendingRequest request;
+
+  private volatile boolean isAdmitted;
+  private @Nullable EntryTimes entry; // set before the submission is told that it is applied
+
+  Attempt(Submission write) {
+    this.write = write;
   }
 
   /**
-   * An attempt by this replica, which leads.
+   * Makes this the current attempt of its submission.
    *
-   * @param begun when the command was submitted, as System.nanoTime
+   * @param replica the leader; null if this replica leads
    */
-  static Attempt here(Submission owner, CommandPart command, long begun) {
-    return new Attempt(owner, command, null, begun);
+  Verdict goesTo(@Nullable String replica) {
+    leader = replica;
+    sender = write.sender();
+    if ((replica != null && timeoutMillis() == 0) || !write.becomes(this)) {
+      return Verdict.notYet(write.problem()); // it has ended, or is about to
+    }
+    command = write.command();
+    request = write.pipeline.arbiter.read(command, isHere());
+    return Verdict.PASS;
   }
 
-  /** An attempt through another replica. */
-  static Attempt through(Submission owner, CommandPart command, String leader) {
-    return new Attempt(owner, command, leader, 0);
+  boolean isHere() {
+    return leader == null;
+  }
+
+  /** A gate has refused it. */
+  void refused(Verdict.Refuse refusal) {
+    Outcome outcome = refusal.outcome();
+    if (outcome != null) {
+      applied(new Reply(LogPosition.NONE, false, List.of(outcome)));
+    } else if (command == null) {
+      write.refused(refusal.error(), refusal.why());
+    } else {
+      write.refused(this, refusal.error(), refusal.why());
+    }
   }
 
   /** The replica that the command is sent to; empty if the command is proposed here. */
@@ -83,33 +96,14 @@ final class Attempt implements ProposalBatcher.Proposal {
     return sender;
   }
 
-  /** Runs the next step at the leader, once no reservation delays the command. */
-  void whenDue(Deadline deadline, Runnable step) {
-    CompletableFuture<?> delay =
-        request == null ? null : owner.arbiter().delayOf(request, deadline);
-    if (delay == null) {
-      step.run();
-    } else {
-      var _ = delay.thenRun(step);
-    }
-  }
-
-  @Override
-  public @Nullable Runnable enter() {
-    Tail.Refusal refusal = request == null ? null : owner.arbiter().admit(request, sender);
-    isAdmitted = request != null && refusal == null;
-    return refusal == null ? null : () -> refuse(refusal);
-  }
-
-  @Override
-  public @Nullable PendingRequest request() {
+  /** What the arbiter knows of the command; null if nothing. */
+  @Nullable PendingRequest request() {
     return request;
   }
 
-  private void refuse(Tail.Refusal refusal) {
-    Reply reply = new Reply(LogPosition.NONE, false, List.of(refusal.outcome()));
-    CompletableFuture<Void> _ =
-        owner.arbiter().refused(refusal, sender).thenRun(() -> applied(reply));
+  /** The arbiter has let it pass, and must be told its end. */
+  void admitted() {
+    isAdmitted = true;
   }
 
   @Override
@@ -122,7 +116,7 @@ final class Attempt implements ProposalBatcher.Proposal {
   /** Tells the tail how the attempt has ended; null: without an outcome. */
   void ended(@Nullable Outcome outcome) {
     if (isAdmitted && request != null) {
-      owner.arbiter().ended(request, outcome);
+      write.pipeline.arbiter.ended(request, outcome);
     }
   }
 
@@ -130,12 +124,12 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   @Override
   public CommandPart command() {
-    return command;
+    return Objects.requireNonNull(command);
   }
 
   @Override
   public long begun() {
-    return begun;
+    return write.begun;
   }
 
   @Override
@@ -143,9 +137,9 @@ final class Attempt implements ProposalBatcher.Proposal {
     if (request != null && leader == null) {
       request.taken();
     }
-    boolean begins = owner.begins(this);
+    boolean begins = write.begins(this);
     if (!begins) {
-      owner.dropped(this);
+      write.dropped(this);
     }
     return begins;
   }
@@ -158,26 +152,26 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   private void applied(Reply reply) {
     if (reply.alreadyApplied() || reply.outcomes().isEmpty()) {
-      owner.lost(this, "the write was applied, but its outcome was lost in a restart", null);
+      write.lost(this, "the write was applied, but its outcome was lost in a restart", null);
     } else {
-      owner.applied(this, reply);
+      write.applied(this, reply);
     }
   }
 
   @Override
   public void lost(@Nullable Throwable why) {
-    owner.lost(this, "the leader abandoned the write after proposing it; it may still commit", why);
+    write.lost(this, "the leader abandoned the write after proposing it; it may still commit", why);
   }
 
   @Override
   public void refused(@Nullable Throwable why) {
     String text = String.valueOf(why);
     if (why instanceof OverloadedException overloaded) {
-      owner.refused(this, overloaded, String.valueOf(why.getMessage()));
+      write.refused(this, overloaded, String.valueOf(why.getMessage()));
     } else if (why instanceof RaftGroup.CommandRefusedException && why.getCause() != null) {
-      owner.refused(this, refusal(why.getCause()), text);
+      write.refused(this, refusal(why.getCause()), text);
     } else {
-      owner.refused(this, null, text);
+      write.refused(this, null, text);
     }
   }
 
@@ -191,7 +185,7 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   /** How long the leader may take from now on; 0: too little time is left to ask it. */
   long timeoutMillis() {
-    return owner.leaderMillis();
+    return write.leaderMillis();
   }
 
   /** The leader has answered for this command. */
@@ -215,7 +209,7 @@ final class Attempt implements ProposalBatcher.Proposal {
   }
 
   private void unreadable(Throwable why) {
-    owner.lost(this, "the answer of " + leader + " could not be read", why);
+    write.lost(this, "the answer of " + leader + " could not be read", why);
   }
 
   /** No answer will come. */
@@ -223,7 +217,7 @@ final class Attempt implements ProposalBatcher.Proposal {
     if (cause instanceof NeverSentException) {
       notSent(String.valueOf(cause.getMessage()));
     } else {
-      owner.lost(
+      write.lost(
           this,
           "the connection to the leader " + leader + " broke; the write may still commit",
           cause);
@@ -232,18 +226,18 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   /** The leader has not got the command. */
   void notSent(String why) {
-    owner.refused(this, null, why);
+    write.refused(this, null, why);
   }
 
   private void refused(String why, PeerAnswer.Refused refused) {
     switch (refused.refusal()) {
-      case NOT_LEADER, UNAVAILABLE, STOPPED -> owner.refused(this, null, why);
+      case NOT_LEADER, UNAVAILABLE, STOPPED -> write.refused(this, null, why);
       case OVERLOADED ->
-          owner.refused(this, new OverloadedException(why, Duration.ofMillis(10)), why);
+          write.refused(this, new OverloadedException(why, Duration.ofMillis(10)), why);
       case DISK_FULL ->
-          owner.refused(this, new DiskFullException(why, Duration.ofMillis(500)), why);
-      case INVALID -> owner.refused(this, new InvalidArgumentException(refused.why()), why);
-      case OUTCOME_UNKNOWN -> owner.lost(this, why, null);
+          write.refused(this, new DiskFullException(why, Duration.ofMillis(500)), why);
+      case INVALID -> write.refused(this, new InvalidArgumentException(refused.why()), why);
+      case OUTCOME_UNKNOWN -> write.lost(this, why, null);
     }
   }
 }

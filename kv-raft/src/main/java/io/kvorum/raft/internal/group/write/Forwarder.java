@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
-import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -10,6 +9,7 @@ import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.SerialExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * a hasty caller cannot cut the attempts of a patient one short again and again.
  */
 /**
- * Sends the commands that come together to one leader in one message. Thread-safe.
+ * Sends the commands that come together to one leader in one message. Only for the owner of the
+ * pipeline.
  *
  * <p>Invariants: (1) commands leave in the order in which they were added; (2) a command is taken
  * right before it is sent, and one that was given up is left out; (3) each attempt is told its own
@@ -58,13 +59,12 @@ final class Forwarder {
   /** The most bytes of several commands in one message; that many do not wait. */
   static final int BATCH_BYTES = 64 * 1024;
 
-  private final ShortLock lock = new ShortLock();
   private final Peers peers;
   private final String leader;
   private final Supplier<String> waiter;
+  private final SerialExecutor owner;
   private final Scheduler scheduler;
 
-  // guarded by lock
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
   private long waitingBytes;
   private int due; // so many of the first that wait are to go now
@@ -73,14 +73,19 @@ final class Forwarder {
   private int expected; // commands that were answered, and have no successor yet
   private long expectedUntil;
   private boolean hasAlarm;
-  private boolean sending; // a thread is sending, and checks again before it leaves
 
   private record Message(List<Attempt> attempts, long timeoutMillis) {}
 
   /**
    * @param waiter asked for each message, see {@link PeerRequest.Submit}
    */
-  Forwarder(Peers peers, String leader, Supplier<String> waiter, Scheduler scheduler) {
+  Forwarder(
+      Peers peers,
+      String leader,
+      Supplier<String> waiter,
+      SerialExecutor owner,
+      Scheduler scheduler) {
+    this.owner = owner;
     this.waiter = waiter;
     this.peers = peers;
     this.leader = leader;
@@ -88,78 +93,47 @@ final class Forwarder {
     this.lastSent = scheduler.nanos() - DISTANCE_NANOS;
   }
 
-  /** Sends the command now, or with others in a moment. */
+  /** Sends the command now, or with others in a moment. One that must go alone passes them. */
   void add(Attempt attempt) {
-    Runnable refusal;
-    try (var _ = lock.hold()) {
-      refusal = attempt.enter();
-      if (refusal == null) {
-        waiting.add(attempt);
-        waitingBytes += attempt.command().mostBytes();
-        if (expected > 0 && --expected == 0) {
-          due = waiting.size();
-        }
-      }
-    }
-    if (refusal == null) {
-      sendDue();
-    } else {
-      refusal.run();
-    }
-  }
-
-  /** Sends the command now and alone, past those that wait. */
-  void sendPast(Attempt attempt) {
-    var _ = attempt.enter(); // only a numbered transaction is refused
-    Message message = new Message(List.of(attempt), attempt.timeoutMillis());
-    try (var _ = lock.hold()) {
+    if (!attempt.write.mayTravelWithOthers()) {
       unanswered++;
+      send(new Message(List.of(attempt), attempt.timeoutMillis()));
+      return;
     }
-    send(message);
+    waiting.add(attempt);
+    waitingBytes += attempt.command().mostBytes();
+    if (expected > 0 && --expected == 0) {
+      due = waiting.size();
+    }
+    sendDue();
   }
 
   private void sendDue() {
-    try (var _ = lock.hold()) {
-      if (sending) {
-        return; // from inside, or beside: either would lose the order
-      }
-      sending = true;
-    }
-    try {
-      for (Message message = next(); message != null; message = next()) {
-        send(message);
-      }
-    } catch (Error e) {
-      try (var _ = lock.hold()) {
-        sending = false; // a client goes on
-      }
-      scheduler.fail(e);
-      throw e;
+    for (Message message = next(); message != null; message = next()) {
+      send(message);
     }
   }
 
   /* Null when no command is left, or they wait for more. */
   private @Nullable Message next() {
-    try (var _ = lock.hold()) {
-      long now = scheduler.nanos();
-      endLateGathering(now);
-      if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
-          || waitingBytes >= BATCH_BYTES
-          || waiting.size() >= PeerRequest.SubmitAll.MOST) {
-        due = waiting.size();
-      }
-      if (due > 0) {
-        unanswered++;
-        lastSent = now;
-        return firstThatFit();
-      }
-      if (!waiting.isEmpty() && !hasAlarm) {
-        hasAlarm = true;
-        scheduler.later((expected > 0 ? expectedUntil : lastSent + ALARM_NANOS) - now, this::alarm);
-      }
-      sending = false;
-      return null;
+    long now = scheduler.nanos();
+    endLateGathering(now);
+    if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
+        || waitingBytes >= BATCH_BYTES
+        || waiting.size() >= PeerRequest.SubmitAll.MOST) {
+      due = waiting.size();
     }
+    if (due > 0) {
+      unanswered++;
+      lastSent = now;
+      return firstThatFit();
+    }
+    if (!waiting.isEmpty() && !hasAlarm) {
+      hasAlarm = true;
+      long at = expected > 0 ? expectedUntil : lastSent + ALARM_NANOS;
+      scheduler.later(at - now, () -> owner.execute(this::alarm));
+    }
+    return null;
   }
 
   private void endLateGathering(long now) {
@@ -192,9 +166,7 @@ final class Forwarder {
   }
 
   private void alarm() {
-    try (var _ = lock.hold()) {
-      hasAlarm = false;
-    }
+    hasAlarm = false;
     sendDue();
   }
 
@@ -208,7 +180,7 @@ final class Forwarder {
       }
     }
     if (sent.isEmpty()) {
-      ended(0);
+      owner.execute(() -> ended(0));
       return;
     }
     long sender = sent.get(0).sender();
@@ -234,23 +206,21 @@ final class Forwarder {
             .thenCompose(same -> peers.ask(leader, same))
             .handle((answer, error) -> {
               // First: a caller that is answered may send its next write at once.
-              ended(sent.size());
+              owner.execute(() -> ended(sent.size()));
               CallThreads.together(() -> tell(sent, answer, error));
               return null;
             }));
   }
 
   private void ended(int commands) {
-    try (var _ = lock.hold()) {
-      unanswered--;
-      long now = scheduler.nanos();
-      endLateGathering(now); // else a late alarm would let answers prolong the wait
-      if (expected > 0) {
-        expected += commands;
-      } else if (commands >= CROWD) {
-        expected = commands;
-        expectedUntil = now + ALARM_NANOS;
-      }
+    unanswered--;
+    long now = scheduler.nanos();
+    endLateGathering(now); // else a late alarm would let answers prolong the wait
+    if (expected > 0) {
+      expected += commands;
+    } else if (commands >= CROWD) {
+      expected = commands;
+      expectedUntil = now + ALARM_NANOS;
     }
     sendDue();
   }

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * is a token bucket at the leader, which the move fills with half of the bytes that it copies.
  * Thread-safe; never blocks.
  *
- * <p>Invariants: (1) each write is proposed exactly once; (2) a write waits for at most half of its
+ * <p>Invariants: (1) each write passes exactly once; (2) a write waits for at most half of its
  * remaining time, and at most five seconds; (3) a write that adds less than {@link #LARGE_BYTES} to
  * the moving keys never waits.
  */
@@ -56,7 +57,7 @@ public final class MoveThrottle {
     }
   }
 
-  private record Delayed(List<Value> values, long dueNanos, Runnable propose) {}
+  private record Delayed(List<Value> values, long dueNanos, CompletableFuture<Verdict> answer) {}
 
   MoveThrottle(Scheduler scheduler) {
     this.scheduler = scheduler;
@@ -84,7 +85,7 @@ public final class MoveThrottle {
         });
   }
 
-  /** Proposes all delayed writes, and delays no more. */
+  /** Lets all delayed writes pass, and delays no more. */
   public void stop() {
     switchTo(null);
     release();
@@ -98,19 +99,19 @@ public final class MoveThrottle {
     release();
   }
 
-  /** Proposes a command now, or later on another thread. */
-  void admit(CommandPart command, Deadline deadline, Runnable propose) {
+  Verdict check(CommandPart command, Deadline deadline) {
     List<Value> values = moving == null ? List.of() : valuesOf(command);
     if (values.isEmpty() || movingBytes(values) < LARGE_BYTES) {
-      propose.run();
-      return;
+      return Verdict.PASS;
     }
+    CompletableFuture<Verdict> answer = new CompletableFuture<>();
     long nanos = Math.min(MAX_DELAY_NANOS, deadline.remainingNanos() / 2);
     synchronized (this) {
-      delayed.add(new Delayed(values, scheduler.nanos() + nanos, propose));
+      delayed.add(new Delayed(values, scheduler.nanos() + nanos, answer));
     }
     scheduler.later(nanos, this::release);
     release();
+    return new Verdict.Wait(answer);
   }
 
   private synchronized long switchTo(@Nullable KeyRange keys) {
@@ -122,17 +123,17 @@ public final class MoveThrottle {
   }
 
   private void release() {
-    takeDue().forEach(Runnable::run);
+    takeDue().forEach(write -> write.answer().complete(Verdict.PASS));
   }
 
-  private synchronized List<Runnable> takeDue() {
-    List<Runnable> due = new ArrayList<>();
+  private synchronized List<Delayed> takeDue() {
+    List<Delayed> due = new ArrayList<>();
     for (Iterator<Delayed> writes = delayed.iterator(); writes.hasNext(); ) {
       Delayed write = writes.next();
       long bytes = movingBytes(write.values());
       if (creditBytes > 0 || bytes < LARGE_BYTES || scheduler.nanos() - write.dueNanos() >= 0) {
         creditBytes -= bytes;
-        due.add(write.propose());
+        due.add(write);
         writes.remove();
       }
     }

@@ -15,7 +15,6 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.turns.Arbiter;
-import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.LeaderSignal;
@@ -23,6 +22,7 @@ import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.store.Platform;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,21 +69,22 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private static final String MAY_COMMIT =
       "; the deadline passed after the write was proposed, and it may still commit";
 
-  private final Submitter submitter;
-  private final Kind kind;
-  private final ByteString content;
+  final WritePipeline pipeline;
+  final Kind kind;
+  final ByteString content;
+  final Deadline deadline;
+
   private final Submitter.Condition condition;
   private final long firstSendBy;
   private final @Nullable CompletableFuture<Boolean> callInDoubt;
-  private final Deadline deadline;
-  private final Runnable left;
   private final SubmissionState progress = new SubmissionState();
   private final CompletableFuture<Reply> result = new CompletableFuture<>();
   private final AtomicInteger holds = new AtomicInteger(1);
   private final @Nullable WriteEvent event =
       // An event class costs the first write of a JVM 250 classes, also without a recording.
       Platform.HAS_FLIGHT_RECORDER && FlightRecorder.isInitialized() ? WriteEvent.begun() : null;
-  private final long begun;
+  final long begun;
+  private volatile @Nullable WriteAdmission place;
   private volatile @Nullable KvException unmet; // of the condition, at the last attempt
   private volatile long newsSeen; // before the last attempt
   private @Nullable EntryTimes entry; // of the thread that settles it
@@ -93,26 +94,33 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
    * @param firstSendBy see {@link Arbiter#admit}
    * @param callInDoubt see {@link Submitter#write(ByteString, Submitter.Condition, boolean,
    *     CompletableFuture, Deadline)}
-   * @param left called once, when the command is not in flight any more
    */
   Submission(
-      Submitter submitter,
+      WritePipeline pipeline,
       Kind kind,
       ByteString content,
       Submitter.Condition condition,
       long firstSendBy,
       @Nullable CompletableFuture<Boolean> callInDoubt,
-      Deadline deadline,
-      Runnable left) {
-    this.submitter = submitter;
+      Deadline deadline) {
+    this.pipeline = pipeline;
     this.kind = kind;
     this.content = content;
     this.condition = condition;
     this.firstSendBy = firstSendBy;
     this.callInDoubt = callInDoubt;
     this.deadline = deadline;
-    this.left = left;
-    this.begun = submitter.scheduler().nanos();
+    this.begun = pipeline.scheduler.nanos();
+  }
+
+  /** A command that no prediction may refuse. */
+  Submission(
+      WritePipeline pipeline,
+      Kind kind,
+      ByteString command,
+      Submitter.Condition condition,
+      Deadline deadline) {
+    this(pipeline, kind, command, condition, Arbiter.SENT_BEFORE, null, deadline);
   }
 
   @Override
@@ -125,8 +133,21 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     return kind == Kind.NUMBERED || kind == Kind.FORWARDED;
   }
 
-  Arbiter arbiter() {
-    return submitter.arbiter();
+  /** The most that it takes in an entry. */
+  int bytes() {
+    return content.size() + (kind == Kind.NUMBERED ? CommandPart.NUMBER_BYTES : 0);
+  }
+
+  /**
+   * Takes a place within some limits, instead of its last one. Only before its start, or for an
+   * attempt that is under way.
+   *
+   * @throws OverloadedException if there is none; it keeps its last place then
+   */
+  void countIn(WriteAdmission limits) {
+    limits.enter(bytes());
+    leavePlace();
+    place = limits;
   }
 
   /** For the next attempt, see {@link Arbiter#admit}. */
@@ -134,99 +155,25 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     return progress.mayBeInLog() ? Arbiter.SENT_BEFORE : firstSendBy;
   }
 
-  void start() {
-    if (isOrdinary()) {
-      submitter.unanswered().asked();
-    }
-    submitter.open().add(this, deadline.remainingNanos());
-    attempt();
-  }
-
   // ---- the next attempt ----------------------------------------------------------------------
 
-  private void attempt() {
-    if (progress.isSettled()) {
-      return;
-    }
-    if (deadline.hasPassed()) { // the alarm is late, or was: a new attempt could not end in time
+  /** Whether an attempt is to begin now. */
+  boolean isDue() {
+    if (deadline.hasPassed() && !progress.isSettled()) { // the alarm is late
       expire();
-      return;
     }
     newsSeen = news().count();
-    Optional<KvException> denial = submitter.route().denial();
-    if (denial.isPresent()) {
-      refuse(denial.get());
-      return;
-    }
-    CommandPart command = meetsCondition() ? command() : null;
-    if (command == null) {
-      return; // it waits, has asked for a number, or needs none any more
-    }
-    try {
-      submitter.reserve().check(kind, content); // again: an earlier attempt may be long ago
-    } catch (DiskFullException e) {
-      refuse(e);
-      return;
-    }
-    LeaderRoute route = submitter.route();
-    Optional<String> leader = route.leader();
-    if (route.isElected()) {
-      propose(command);
-    } else if (kind.isForwarded()) {
-      refuse(
-          new NotLeaderHereException(
-              "this replica is not the leader; "
-                  + leader.map(id -> "the leader is " + id).orElse("no leader is known")));
-    } else if (leader.isEmpty() || leader.get().equals(route.self())) {
-      tryLater("no leader is known");
-    } else {
-      forward(command, leader.get());
-    }
+    return !progress.isSettled();
   }
 
-  private boolean meetsCondition() {
-    KvException found;
-    try {
-      found = condition.obstacle().orElse(null);
-    } catch (RuntimeException e) { // the store is closed, or has failed
-      refuse(e);
-      return false;
-    }
+  private void attempt() {
+    pipeline.attempt(this);
+  }
+
+  @Nullable KvException unmetCondition() {
+    KvException found = condition.obstacle().orElse(null);
     unmet = found;
-    if (found != null) {
-      tryLater(String.valueOf(found.getMessage()));
-    }
-    return found == null;
-  }
-
-  private void propose(CommandPart command) {
-    Optional<String> obstacle = submitter.route().obstacleTo(command);
-    if (obstacle.isEmpty()) {
-      Attempt here = Attempt.here(this, command, begun);
-      if (becomes(here)) {
-        Runnable add = () -> submitter.groups().add(here);
-        submitter.throttle().admit(command, deadline, () -> here.whenDue(deadline, add));
-      }
-    } else if (kind.isForwarded()) {
-      refuse(new UnavailableException(obstacle.get(), null)); // its sender tries again
-    } else {
-      tryLater(obstacle.get());
-    }
-  }
-
-  private void forward(CommandPart command, String leader) {
-    long seen = newsSeen;
-    Attempt attempt = Attempt.through(this, command, leader);
-    if (leaderMillis() == 0 || !becomes(attempt)) {
-      return;
-    } else if (mayTravelWithOthers()) {
-      submitter.forwarderTo(leader).add(attempt);
-    } else {
-      submitter.forwarderTo(leader).sendPast(attempt);
-    }
-    if (news().count() != seen) { // the submitter may have looked before there was this attempt
-      follow(submitter.route().leader());
-    }
+    return found;
   }
 
   /** The leader gets a little less time, so that its own verdict still arrives here in time. */
@@ -236,13 +183,19 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /* A lease has a stream of its own. An urgent command passes a pause that holds the others up.
    * The end of an upload may wait in the MoveThrottle. */
-  private boolean mayTravelWithOthers() {
+  boolean mayTravelWithOthers() {
     return kind == Kind.NUMBERED
         ? !Commands.endsUpload(content)
         : !(kind.isUrgent() || Commands.isLease(content) || Urgency.is(content, request -> true));
   }
 
-  private boolean becomes(Attempt attempt) {
+  /** Why it had to wait the last time. */
+  String problem() {
+    return progress.problem();
+  }
+
+  /** Makes an attempt the current one; false if the submission is settled. */
+  boolean becomes(Attempt attempt) {
     if (holds.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
       return false; // it has ended meanwhile, and must not leave its place a second time
     }
@@ -254,12 +207,15 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void tryLater(String why) {
-    long pause = Math.min(progress.pauseFor(why, submitter.scheduler()), deadline.remainingNanos());
+    if (progress.isSettled()) {
+      return;
+    }
+    long pause = Math.min(progress.pauseFor(why, pipeline.scheduler), deadline.remainingNanos());
     boolean _ = news().await(newsSeen, pause, this::attempt);
   }
 
   private LeaderSignal news() {
-    return submitter.scheduler().leaderSignal();
+    return pipeline.scheduler.leaderSignal();
   }
 
   /** Gives up an attempt at a replica that does not lead any more, and begins the next. */
@@ -271,65 +227,48 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   // ---- the number ----------------------------------------------------------------------------
 
-  /* The command; null if the submission has no number. */
-  private @Nullable CommandPart command() {
-    if (kind != Kind.NUMBERED) {
-      return CommandPart.of(content);
+  /** Takes a number if it needs one, and a session is open. */
+  boolean lacksNumber() {
+    if (kind != Kind.NUMBERED || progress.ticket() != null) {
+      return false;
     }
-    SequenceNumber ticket = ticket();
-    return ticket == null
-        ? null
-        : CommandPart.once(
-            content, ticket.session().id(), ticket.sequence(), ticket.acknowledgedBelow());
-  }
-
-  private @Nullable SequenceNumber ticket() {
-    SequenceNumber ticket = progress.ticket();
+    SequenceNumber ticket = pipeline.sessions.poll();
     if (ticket != null) {
-      return ticket;
+      take(ticket);
     }
-    ticket = submitter.sessions().poll();
-    if (ticket == null) {
-      askForNumber();
-      return null;
-    }
-    return take(ticket) ? ticket : null;
+    return ticket == null;
   }
 
-  /* False if the submission is settled, and needs no number any more. */
-  private boolean take(SequenceNumber ticket) {
-    boolean needed = progress.take(ticket);
-    if (!needed) {
-      ticket.session().neverProposed(ticket);
+  /** A session has opened, or has failed to. */
+  Verdict numbered(@Nullable SequenceNumber ticket, @Nullable Throwable error) {
+    if (ticket != null) {
+      take(ticket);
+      return Verdict.PASS;
     }
-    return needed;
-  }
-
-  private void askForNumber() {
-    CompletableFuture<Void> _ =
-        submitter
-            .sessions()
-            .ticket()
-            .handle((ticket, error) -> {
-              if (ticket == null) {
-                notNumbered(error);
-              } else if (take(ticket)) {
-                attempt();
-              }
-              return null;
-            });
-  }
-
-  private void notNumbered(@Nullable Throwable error) {
     Throwable cause = error == null ? null : CompletionCause.of(error);
     if (cause instanceof DiskFullException
         || cause instanceof OverloadedException
         || cause instanceof InvalidArgumentException) { // the access rule
-      refuse((RuntimeException) cause);
-    } else {
-      tryLater(
-          cause == null ? "could not open a write session" : String.valueOf(cause.getMessage()));
+      return Verdict.refuse((RuntimeException) cause);
     }
+    return Verdict.notYet(
+        cause == null ? "could not open a write session" : String.valueOf(cause.getMessage()));
+  }
+
+  private void take(SequenceNumber ticket) {
+    if (!progress.take(ticket)) { // it is settled
+      ticket.session().neverProposed(ticket);
+    }
+  }
+
+  /** For the current attempt, which has passed the gate of numbers. */
+  CommandPart command() {
+    if (kind != Kind.NUMBERED) {
+      return CommandPart.of(content);
+    }
+    SequenceNumber ticket = Objects.requireNonNull(progress.ticket());
+    return CommandPart.once(
+        content, ticket.session().id(), ticket.sequence(), ticket.acknowledgedBelow());
   }
 
   /* The session refused this attempt, so it has no effect; the session refuses every later attempt
@@ -337,7 +276,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private void expired(Attempt attempt) {
     SequenceNumber ticket = progress.ticket();
     if (ticket != null) {
-      submitter.sessions().expired(ticket.session());
+      pipeline.sessions.expired(ticket.session());
     }
     if (progress.forgetNumber(attempt)) {
       attempt();
@@ -359,7 +298,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /** An attempt was given up before it began. */
   void dropped(Attempt attempt) {
-    submitter.scheduler().later(0, () -> attempt.ended(null)); // the caller holds a lock
+    attempt.ended(null);
     release();
   }
 
@@ -403,9 +342,14 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   void refused(Attempt attempt, @Nullable RuntimeException refusal, String why) {
     release();
     attempt.ended(null);
-    if (!progress.end(attempt, false)) {
-      return;
-    } else if (refusal != null) {
+    if (progress.end(attempt, false)) {
+      refused(refusal, why);
+    }
+  }
+
+  /** As {@link #refused(Attempt, RuntimeException, String)}, before the attempt was the current. */
+  void refused(@Nullable RuntimeException refusal, String why) {
+    if (refusal != null) {
       refuse(refusal);
     } else {
       tryLater(why);
@@ -439,7 +383,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   @Override
   protected void expire() {
-    LeaderRoute route = submitter.route();
+    LeaderRoute route = pipeline.route;
     // The leader's timeout ends with its own verdict, which this replica's verdict replaces.
     String problem = progress.problem().replace(NOT_PROPOSED, "").replace(MAY_COMMIT, "");
     String cause =
@@ -495,15 +439,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     } else {
       ticket.session().neverProposed(ticket);
     }
-    submitter.open().remove(this);
+    pipeline.open.remove(this);
     release();
     if (event != null) {
       event.ended(
-          submitter.route().self(),
-          content.size(),
-          submitter.scheduler().nanos() - begun,
-          entry,
-          error);
+          pipeline.route.self(), content.size(), pipeline.scheduler.nanos() - begun, entry, error);
     }
     if (error != null) {
       result.completeExceptionally(error);
@@ -529,13 +469,20 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   private void meetDemand() {
     if (isOrdinary()) {
-      submitter.unanswered().answered();
+      pipeline.unanswered.answered();
     }
   }
 
   private void release() {
     if (holds.decrementAndGet() == 0) {
-      left.run();
+      leavePlace();
+    }
+  }
+
+  private void leavePlace() {
+    WriteAdmission limits = place;
+    if (limits != null) {
+      limits.leave(bytes());
     }
   }
 }

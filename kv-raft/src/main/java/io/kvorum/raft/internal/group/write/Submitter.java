@@ -6,26 +6,21 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.fsm.ProposalGate;
-import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.write.Submission.Kind;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -33,7 +28,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings commands into the log, wherever the leader is. Thread-safe; never blocks for long.
+ * The ways into the {@link WritePipeline}, which brings commands into the log, wherever the leader
+ * is. Thread-safe; never blocks for long.
  *
  * <p>A submission ends, on a thread that must not be held up, with the state machine's reply, with
  * a refusal of the {@link Arbiter} as a reply without a position, or with one of:
@@ -42,9 +38,6 @@ import org.jspecify.annotations.Nullable;
  * when it is the leader's load, or the exception that was given to {@link #stop}.
  */
 public final class Submitter {
-
-  /* A new leader is announced. Only a client that gives up its contact is not. */
-  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long AWAITS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -57,23 +50,8 @@ public final class Submitter {
     Optional<KvException> obstacle();
   }
 
-  private final LeaderRoute route;
-  private final Scheduler scheduler;
-  private final WriteAdmission inFlight;
-  private final WriteAdmission delayed;
-  private final ReserveGate reserve;
-  private final ProposalBatcher groups;
-  private final Map<String, Forwarder> forwarders = new ConcurrentHashMap<>(); // by leader
-  private final WriteSessions sessions;
-  private final Arbiter arbiter;
-  private final MoveThrottle throttle;
+  private final WritePipeline pipeline;
   private final int maxCommandBytes;
-  private final OpenCalls<Submission> open;
-
-  private final UnansweredCalls unanswered;
-  private final AtomicBoolean awaitsNews = new AtomicBoolean();
-
-  private volatile @Nullable Supplier<KvException> stopped;
   private volatile long awaitsUntil;
 
   /**
@@ -90,31 +68,11 @@ public final class Submitter {
       int maxCommandBytes,
       Duration sessionTimeToLive,
       Consumer<EntryTimes> observer) {
-    this.route = route;
-    this.scheduler = scheduler;
-    this.awaitsUntil = scheduler.nanos();
-    this.open = new OpenCalls<>(scheduler);
-    this.unanswered =
-        new UnansweredCalls(() -> open.all().stream().anyMatch(Submission::isOrdinary));
-    this.reserve = reserve;
-    this.inFlight = new WriteAdmission(budget.inFlight);
-    this.delayed = new WriteAdmission(budget.delayed);
-    this.arbiter = new Arbiter(route, scheduler, this::awaitsTurn, this::urgent);
-    this.throttle = new MoveThrottle(scheduler);
-    this.groups =
-        new ProposalBatcher(this::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
-    this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
-
+    this.pipeline =
+        new WritePipeline(
+            route, scheduler, reserve, budget, sessionTimeToLive, this::waiter, observer);
     this.maxCommandBytes = maxCommandBytes;
-  }
-
-  private CompletableFuture<Reply> propose(ProposalGate entry) {
-    return route
-        .propose(entry)
-        .thenApply(reply -> {
-          arbiter.hotKeys().countConflicts(reply);
-          return reply;
-        });
+    this.awaitsUntil = scheduler.nanos();
   }
 
   /**
@@ -144,10 +102,9 @@ public final class Submitter {
       boolean mayBeRefused,
       @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
-    int bytes = request.size() + CommandPart.NUMBER_BYTES;
-    long sender = mayBeRefused ? arbiter.process() : Arbiter.SENT_BEFORE;
+    long sender = mayBeRefused ? arbiter().process() : Arbiter.SENT_BEFORE;
     return admit(
-        Submission.Kind.NUMBERED, request, bytes, condition, sender, callInDoubt, deadline);
+        new Submission(pipeline, Kind.NUMBERED, request, condition, sender, callInDoubt, deadline));
   }
 
   /**
@@ -162,9 +119,8 @@ public final class Submitter {
       Supplier<CompletableFuture<ByteString>> request,
       @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
-    delayed.enter(heldBytes);
-    CompletableFuture<ByteString> known =
-        request.get().whenComplete((bytes, error) -> delayed.leave(heldBytes));
+    Runnable leave = pipeline.delayed.hold(heldBytes);
+    CompletableFuture<ByteString> known = request.get().whenComplete((bytes, error) -> leave.run());
     return new DelayedWrite(
         known.thenAccept(bytes -> {}),
         () -> write(Blocking.join(known), Condition.NONE, true, callInDoubt, deadline));
@@ -190,14 +146,7 @@ public final class Submitter {
    * Submits a command that does no harm when it is carried out twice, and throws as {@link #write}.
    */
   public CompletableFuture<Reply> submit(ByteString command, Deadline deadline) {
-    return admit(
-            Submission.Kind.REPEATABLE,
-            command,
-            command.size(),
-            Condition.NONE,
-            Arbiter.SENT_BEFORE,
-            null,
-            deadline)
+    return admit(new Submission(pipeline, Kind.REPEATABLE, command, Condition.NONE, deadline))
         .reply();
   }
 
@@ -211,27 +160,23 @@ public final class Submitter {
       ByteString command, long firstSendBy, Deadline deadline) {
     try {
       return admit(
-              Submission.Kind.FORWARDED,
-              command,
-              command.size(),
-              Condition.NONE,
-              firstSendBy,
-              null,
-              deadline)
+              new Submission(
+                  pipeline, Kind.FORWARDED, command, Condition.NONE, firstSendBy, null, deadline))
           .reply();
     } catch (OverloadedException | DiskFullException e) {
       if (Urgency.is(command, request -> true)) {
         return urgentHere(command, deadline);
       } else if (e instanceof OverloadedException && Commands.isLease(command)) {
-        return beside(Submission.Kind.FORWARDED, command, Condition.NONE, deadline);
+        return beside(Kind.FORWARDED, command, Condition.NONE, deadline);
       }
       throw e;
     }
   }
 
   /** Runs code that submits several commands. If this replica leads, they share an entry. */
-  public <T> T together(Supplier<T> submitting) {
-    return groups.together(submitting);
+  public <T> CompletableFuture<T> together(Supplier<CompletableFuture<T>> submitting) {
+    return CompletableFuture.completedFuture(submitting)
+        .thenComposeAsync(Supplier::get, pipeline.owner::together);
   }
 
   /**
@@ -240,7 +185,7 @@ public final class Submitter {
    */
   public CompletableFuture<Reply> lease(
       ByteString command, Condition condition, Deadline deadline) {
-    return beside(Submission.Kind.REPEATABLE, command, condition, deadline);
+    return beside(Kind.REPEATABLE, command, condition, deadline);
   }
 
   /**
@@ -249,7 +194,7 @@ public final class Submitter {
    */
   public CompletableFuture<Reply> urgent(
       ByteString command, Condition condition, Deadline deadline) {
-    return beside(Submission.Kind.URGENT, command, condition, deadline);
+    return beside(Kind.URGENT, command, condition, deadline);
   }
 
   /** As {@link #urgent(ByteString, Condition, Deadline)}, for an entry that any log takes. */
@@ -259,82 +204,19 @@ public final class Submitter {
 
   /** As {@link #urgent}, but only if this replica leads, and at most once. */
   public CompletableFuture<Reply> urgentHere(ByteString command, Deadline deadline) {
-    return beside(Submission.Kind.FORWARDED_URGENT, command, Condition.NONE, deadline);
+    return beside(Kind.FORWARDED_URGENT, command, Condition.NONE, deadline);
   }
 
-  private Submission admit(
-      Submission.Kind kind,
-      ByteString content,
-      int commandBytes,
-      Condition condition,
-      long firstSendBy,
-      @Nullable CompletableFuture<Boolean> callInDoubt,
-      Deadline deadline) {
-    checkLength(commandBytes, maxCommandBytes);
-    Supplier<KvException> reason = stopped;
-    if (reason != null) {
-      throw reason.get();
-    }
-    reserve.check(kind, content);
-    inFlight.enter(commandBytes);
-    return start(
-        new Submission(
-            this,
-            kind,
-            content,
-            condition,
-            firstSendBy,
-            callInDoubt,
-            deadline,
-            () -> inFlight.leave(commandBytes)));
-  }
-
-  /* The few commands of the sessions themselves: writes wait for them, so they cannot wait too. */
-  private CompletableFuture<Reply> beside(ByteString command, Deadline deadline) {
-    return beside(Submission.Kind.REPEATABLE, command, Condition.NONE, deadline);
+  private Submission admit(Submission write) {
+    checkLength(write.bytes(), maxCommandBytes);
+    return pipeline.submit(write);
   }
 
   private CompletableFuture<Reply> beside(
-      Submission.Kind kind, ByteString command, Condition condition, Deadline deadline) {
-    return start(
-            new Submission(
-                this, kind, command, condition, Arbiter.SENT_BEFORE, null, deadline, () -> {}))
+      Kind kind, ByteString command, Condition condition, Deadline deadline) {
+    return pipeline
+        .submitBeyondLimits(new Submission(pipeline, kind, command, condition, deadline))
         .reply();
-  }
-
-  private Submission start(Submission submission) {
-    try {
-      long seen = scheduler.leaderSignal().count();
-      submission.start();
-      awaitNews(seen);
-    } catch (Error e) { // the caller's thread reports to nobody
-      scheduler.fail(e);
-      throw e;
-    }
-    Supplier<KvException> reason = stopped;
-    if (reason != null) {
-      submission.stop(reason.get());
-    }
-    return submission;
-  }
-
-  /* Only while something is under way. */
-  private void awaitNews(long seen) {
-    if (!awaitsNews.get() && !awaitsNews.getAndSet(true)) {
-      boolean _ = scheduler.leaderSignal().await(seen, POLL_NANOS, this::followLeader);
-    }
-  }
-
-  private void followLeader() {
-    long seen = scheduler.leaderSignal().count();
-    if (!open.isEmpty()) {
-      Optional<String> leader = route.leader();
-      open.all().forEach(submission -> submission.follow(leader));
-    }
-    awaitsNews.set(false); // first: a later submission waits by itself
-    if (!open.isEmpty()) {
-      awaitNews(seen);
-    }
   }
 
   /**
@@ -344,62 +226,41 @@ public final class Submitter {
    * @return completes when nothing is under way any more
    */
   public CompletableFuture<@Nullable Void> pause(Predicate<Request> passes) {
-    return groups.pause(command -> Urgency.is(command, passes));
+    return pipeline.pause(passes);
   }
 
   /** Ends one pause. */
   public void resume() {
-    groups.resume();
+    pipeline.resume();
   }
 
   /** Refuses everything from now on, and settles the pending submissions. */
   public void stop(Supplier<KvException> reason) {
-    stopped = reason;
-    open.all().forEach(submission -> submission.stop(reason.get()));
-    arbiter.stop();
-    throttle.stop();
+    pipeline.stop(reason);
   }
 
   /** The requests and bytes in flight, and their limits. */
   public NodeStatistics.InFlight inFlight() {
-    return inFlight.now();
+    return pipeline.inFlight.now();
   }
 
   /** Whether ordinary writes get answers. */
   public UnansweredCalls unanswered() {
-    return unanswered;
+    return pipeline.unanswered;
   }
 
   /** The sessions of this node. */
   public WriteSessions sessions() {
-    return sessions;
+    return pipeline.sessions;
   }
 
   public Arbiter arbiter() {
-    return arbiter;
-  }
-
-  private Runnable awaitsTurn(long heldBytes) {
-    delayed.enter(heldBytes);
-    return () -> delayed.leave(heldBytes);
+    return pipeline.arbiter;
   }
 
   /** Applies to the writes that this replica proposes as the leader. */
   public MoveThrottle throttle() {
-    return throttle;
-  }
-
-  LeaderRoute route() {
-    return route;
-  }
-
-  ProposalBatcher groups() {
-    return groups;
-  }
-
-  Forwarder forwarderTo(String leader) {
-    return forwarders.computeIfAbsent(
-        leader, id -> new Forwarder(route, id, this::waiter, scheduler));
+    return pipeline.throttle;
   }
 
   /**
@@ -407,22 +268,14 @@ public final class Submitter {
    * More will probably follow, so for a moment the leader is asked to tell those commits at once.
    */
   public void awaitsOwnCommits() {
-    awaitsUntil = scheduler.nanos() + AWAITS_NANOS;
+    awaitsUntil = scheduler().nanos() + AWAITS_NANOS;
   }
 
   private String waiter() {
-    return awaitsUntil - scheduler.nanos() > 0 ? route.self() : "";
-  }
-
-  ReserveGate reserve() {
-    return reserve;
+    return awaitsUntil - scheduler().nanos() > 0 ? pipeline.route.self() : "";
   }
 
   public Scheduler scheduler() {
-    return scheduler;
-  }
-
-  OpenCalls<Submission> open() {
-    return open;
+    return pipeline.scheduler;
   }
 }

@@ -71,6 +71,12 @@ final class WriteAdmission {
     }
   }
 
+  /** As {@link #enter}; the result leaves. */
+  Runnable hold(long size) {
+    enter(size);
+    return () -> leave(size);
+  }
+
   /** Counts a request out. */
   void leave(long size) {
     try (var _ = total.lock.hold()) {

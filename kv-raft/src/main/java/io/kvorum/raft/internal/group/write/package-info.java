@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How a write gets into the log, once, and what its caller is told.
+ * How a write gets into the log, once, and what its caller is told. Begin with {@code
+ * WritePipeline}.
  *
- * <p>On the leader a command goes straight into the group's server object, in one entry with the
- * commands that wait beside it ({@code ProposalBatcher}). From another replica or a client the
- * command goes to the leader, in one message with the commands that come beside it ({@code
- * Forwarder}), and is proposed there. Each attempt ({@code Attempt}) ends in one of three ways:
- * applied, certainly in no log, or perhaps in a log.
+ * <p>Each attempt ({@code Attempt}) ends in one of three ways: applied, certainly in no log, or
+ * perhaps in a log.
  *
  * <p>A shared message changes nothing for a command. The leader authorizes, counts and answers each
  * by itself, and proposes them together. A lone command does not wait, and no command waits for

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.client.txn;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyRange;
@@ -58,6 +59,7 @@ final class LostPendingWriteTest {
     tail.carriedOut(0, List.of(lost), List.of(new Outcome.Conflict(ConflictKind.READ, KEY)));
     long next = kv.put(KEY, STORED).position().index() + 1;
     tail.appended(next + 10, Commands.of(lost));
+    await().until(() -> tail.viewAt(kv.readTimestamp()).has(KEY));
     return () -> tail.carriedOut(next, List.of(lost), List.of(new Outcome.Fenced()));
   }
 

@@ -13,13 +13,17 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.SerialExecutor;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** What a replica predicts of its log. All transactions begin at the timestamp 10. */
 final class TailTest {
@@ -30,7 +34,8 @@ final class TailTest {
   private static final Outcome CONFLICT = new Outcome.Conflict(ConflictKind.READ, A);
 
   private final ManualClock clock = new ManualClock();
-  private final Tail tail = new Tail(clock.scheduler());
+  private final SerialExecutor pipeline = new SerialExecutor(clock.scheduler(), false);
+  private final Tail tail = new Tail(clock.scheduler(), pipeline);
   private long sequence;
 
   @BeforeEach
@@ -58,7 +63,7 @@ final class TailTest {
   }
 
   private PendingRequest parse(Request request) {
-    return Objects.requireNonNull(tail.parse(request));
+    return Objects.requireNonNull(tail.parse(request, Long.MAX_VALUE));
   }
 
   private boolean admits(Request request) {
@@ -71,7 +76,9 @@ final class TailTest {
   }
 
   private @Nullable Mutation seen(byte[] key) {
-    return tail.viewAt(START).stateOf(key, Mutation.Delete::new);
+    TailView view = tail.viewAt(START);
+    view.release();
+    return view.stateOf(key, Mutation.Delete::new);
   }
 
   @Test
@@ -205,7 +212,8 @@ final class TailTest {
   @Test
   void aTruncatedRequestLeavesWithTheEntryThatReplacesIt() {
     tail.appended(2, Commands.of(put(A, 5)));
-    PendingRequest truncated = Objects.requireNonNull(tail.lastWriter(key -> true));
+    PendingRequest truncated =
+        Objects.requireNonNull(tail.underWay().lastWriterIn(List.of(KeyRange.all())));
 
     carryOut(2, put(B, 1), new Outcome.Committed(11));
 
@@ -241,7 +249,7 @@ final class TailTest {
 
   @Test
   void aClientSeesItsWritesOnlyOnTheirOwnSnapshot() {
-    Tail client = new Tail(clock.scheduler());
+    Tail client = new Tail(clock.scheduler(), pipeline);
     client.keep(false);
     assertThat(client.enter(parse(put(A, 1)), true)).isNull();
 
@@ -266,6 +274,68 @@ final class TailTest {
   }
 
   @Test
+  void aRequestThatIsTooLongForTheTailIsStillJudged() {
+    Mutation large = Mutation.put(B, new byte[Tail.MAX_REQUEST_BYTES]);
+    assertThat(tail.enter(reads(A, large), true)).isNull();
+    assertThat(seen(B)).isNull();
+    assertThat(admits(put(A, 1))).isTrue();
+    assertThat(tail.enter(reads(A, large), true)).isNotNull();
+  }
+
+  @Test
+  void thousandsOfSmallRequestsFit() {
+    assertThat(admits(put(A, 0))).isTrue();
+    for (int i = 1; i < 5_000; i++) {
+      assertThat(admits(put(A, i, write(A, i - 1)))).isTrue();
+    }
+    assertThat(seen(A)).isEqualTo(write(A, 4_999));
+  }
+
+  @Test
+  void openViewsKeepOnlyAFewTailsAlive() {
+    List<TailView> views = new ArrayList<>();
+    long lastTs = START;
+    for (int i = 0; i < 200; i++) {
+      Request write = once(new Request.Write(List.of(Mutation.put(A, new byte[200_000]))));
+      assertThat(admits(write)).isTrue();
+      views.add(tail.viewAt(lastTs));
+      carryOut(2 + i, write, new Outcome.Committed(++lastTs));
+    }
+
+    assertThat(views.stream().filter(view -> view.has(A)).count())
+        .isEqualTo(Tail.MAX_GENERATIONS * Tail.MAX_BYTES / 200_321);
+    views.forEach(TailView::release);
+    assertThat(tail.viewAt(lastTs - 1).has(A)).isTrue();
+  }
+
+  @Test
+  @Timeout(60)
+  void neitherTheLogNorARunWaitsForTheOwner() throws InterruptedException {
+    carryOut(1, put(B, 0), new Outcome.Committed(START));
+    Request first = put(A, 1);
+    assertThat(admits(first) && admits(put(B, 1))).isTrue();
+    CompletableFuture<Boolean> owns = new CompletableFuture<>();
+    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    Thread owner =
+        Thread.ofPlatform()
+            .start(() ->
+                pipeline.execute(() -> {
+                  owns.complete(true);
+                  var _ = goesOn.join();
+                }));
+    var _ = owns.join();
+
+    carryOut(2, first, new Outcome.Committed(11));
+    clock.advance(Duration.ofNanos(Upkeep.PERIOD_NANOS));
+    assertThat(seen(A)).isEqualTo(write(A, 1));
+    assertThat(tail.viewAt(11).isEmpty()).as("it lags behind that snapshot").isTrue();
+
+    goesOn.complete(true);
+    owner.join();
+    assertThat(tail.viewAt(11).keysIn(KeyRange.all(), false)).containsExactly(B);
+  }
+
+  @Test
   void theTailIsBoundedAndEndsWithTheConflicts() {
     int fit = 0;
     for (int i = 0; i < 100; i++) {
@@ -274,12 +344,12 @@ final class TailTest {
       assertThat(admits(once(write))).isTrue();
       fit += tail.viewAt(START).has(key) ? 1 : 0;
     }
-    assertThat(fit).isEqualTo(Tail.MAX_BYTES / 100_065);
+    assertThat(fit).isEqualTo(Tail.MAX_BYTES / 100_321);
 
     clock.advance(Duration.ofSeconds(20));
 
     assertThat(tail.isKept()).isFalse();
-    assertThat(tail.lastWriter(key -> true)).isNull();
+    assertThat(tail.underWay().lastWriterIn(List.of(KeyRange.all()))).isNull();
     assertThat(clock.hasTasks()).isFalse();
   }
 }

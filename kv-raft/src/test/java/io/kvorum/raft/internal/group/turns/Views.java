@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.group.turns;
 
 import io.kvorum.fsm.wire.TransactionRequest;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Views of a tail, for the tests of other packages. */
@@ -12,11 +11,12 @@ public final class Views {
 
   /** The writes of these transactions, the oldest first. */
   public static TailView of(List<TransactionRequest> transactions) {
-    List<PendingRequest> newestFirst = new ArrayList<>();
+    WriteTree writes = null;
+    long place = 0;
     for (TransactionRequest one : transactions) {
-      var id = new PendingRequest.RequestName(PendingRequest.Kind.ONE_PHASE, 1, newestFirst.size());
-      newestFirst.add(0, new PendingRequest(id, one));
+      var id = new PendingRequest.RequestName(PendingRequest.Kind.ONE_PHASE, 1, ++place);
+      writes = WriteTree.with(writes, new PendingRequest(id, one), place);
     }
-    return new TailView(newestFirst);
+    return new TailView(writes, 0, Long.MAX_VALUE);
   }
 }

@@ -90,10 +90,15 @@ final class MoveThrottleTest {
   private void admit(String name, Request request) {
     assertThat(Commands.endsUpload(Commands.request(request)))
         .isEqualTo(!(request instanceof Request.Write));
-    throttle.admit(
-        CommandPart.once(Commands.request(request), 1, 1, 0),
-        clock.deadline(Duration.ofSeconds(8)),
-        () -> proposed.add(name));
+    Verdict verdict =
+        throttle.check(
+            CommandPart.once(Commands.request(request), 1, 1, 0),
+            clock.deadline(Duration.ofSeconds(8)));
+    if (verdict instanceof Verdict.Wait wait) {
+      var _ = wait.answer().thenRun(() -> proposed.add(name));
+    } else {
+      proposed.add(name);
+    }
   }
 
   private static byte[] bytes(String text) {

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.write;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
@@ -15,6 +16,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.SerialExecutor;
 import io.kvorum.raft.observe.EntryTimes;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,8 +38,9 @@ class ProposalBatcherTest {
   private final List<Proposed> proposed = new ArrayList<>();
   private final List<EntryTimes> times = new ArrayList<>();
   private final ManualClock clock = new ManualClock();
+  private final SerialExecutor owner = new SerialExecutor(clock.scheduler(), false);
   private final ProposalBatcher groups =
-      new ProposalBatcher(this::propose, clock.scheduler(), MAX_BYTES, times::add);
+      new ProposalBatcher(this::propose, owner, clock.scheduler(), MAX_BYTES, times::add);
 
   private record Proposed(ProposalGate gate, CompletableFuture<Reply> answer) {
 
@@ -80,12 +83,13 @@ class ProposalBatcherTest {
               var _ = room.join();
               return log;
             },
+            owner,
             scheduler,
             MAX_BYTES,
             times::add);
     DefaultEventLoop loop = new DefaultEventLoop();
     try {
-      loop.submit(() -> waiting.add(new Caller(1))).get(20, TimeUnit.SECONDS);
+      loop.submit(() -> add(waiting, new Caller(1))).get(20, TimeUnit.SECONDS);
 
       assertThat(proposedOnLoop.get(20, TimeUnit.SECONDS)).isFalse();
     } finally {
@@ -97,7 +101,8 @@ class ProposalBatcherTest {
 
   @Test
   void commandsThatAreAddedTogetherShareAnEntry() {
-    List<Caller> callers = groups.together(() -> callers(5));
+    List<Caller> callers = new ArrayList<>();
+    owner.together(() -> callers.addAll(callers(5)));
     assertThat(proposed).extracting(Proposed::requests).containsExactly(5);
     apply(0);
     assertThat(callers.get(4).answers).containsExactly("applied 4");
@@ -127,10 +132,10 @@ class ProposalBatcherTest {
   void aBatchWithTheMostCommandsDoesNotWait() {
     ProposalBatcher roomy =
         new ProposalBatcher(
-            this::propose, clock.scheduler(), ProposalBatcher.BATCH_BYTES, times::add);
-    IntStream.range(0, 2 + 1_023).forEach(i -> roomy.add(new Caller(1)));
+            this::propose, owner, clock.scheduler(), ProposalBatcher.BATCH_BYTES, times::add);
+    IntStream.range(0, 2 + 1_023).forEach(i -> add(roomy, new Caller(1)));
     assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1);
-    roomy.add(new Caller(1));
+    add(roomy, new Caller(1));
     assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1, 1_024);
   }
 
@@ -150,12 +155,6 @@ class ProposalBatcherTest {
     assertThat(proposed.subList(8, proposed.size()))
         .extracting(Proposed::requests)
         .containsExactly(1, 4);
-
-    CompletableFuture<?> quiet = groups.pause(command -> false);
-    callers(1);
-    clock.advance(Duration.ofMillis(50));
-    assertThat(proposed).as("in a pause").hasSize(8 + 2);
-    assertThat(quiet).isNotDone();
   }
 
   @Test
@@ -177,28 +176,16 @@ class ProposalBatcherTest {
         .containsExactly(1, 19, 10, 15);
   }
 
-  /** What passes goes alone; the rest goes when the last pause has ended. */
   @Test
-  void aPauseBeginsWhenNothingIsUnderWay() {
-    callers(2);
-    CompletableFuture<?> quiet = groups.pause(command -> command.size() > MAX_BYTES);
-    List<Caller> held = callers(3);
+  void itIsQuietOnceNothingWaitsAndNothingIsUnderWay() {
+    callers(5);
+    CompletableFuture<?> quiet =
+        CompletableFuture.completedFuture(groups).thenComposeAsync(ProposalBatcher::quiet, owner);
     apply(0);
-    assertThat(quiet).isNotDone();
     apply(1);
-    assertThat(quiet).isDone();
-    assertThat(proposed).hasSize(2);
-
-    groups.add(new Caller(2 * MAX_BYTES));
-    assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1, 1);
-    assertThat(groups.pause(command -> false)).isNotDone(); // that one is under way
+    assertThat(quiet).isNotDone();
     apply(2);
-    groups.resume();
-    assertThat(proposed).hasSize(3);
-    groups.resume();
-    assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1, 1, 3);
-    apply(3);
-    assertThat(held).allMatch(caller -> caller.answers.size() == 1);
+    assertThat(quiet).isDone();
   }
 
   @Test
@@ -216,11 +203,11 @@ class ProposalBatcherTest {
   @Test
   void whatFillsAGroupDoesNotWait() {
     callers(2);
-    groups.add(new Caller(MAX_BYTES / 2));
+    add(new Caller(MAX_BYTES / 2));
     assertThat(proposed).hasSize(2);
-    groups.add(new Caller(MAX_BYTES / 2));
+    add(new Caller(MAX_BYTES / 2));
     assertThat(proposed).extracting(Proposed::requests).startsWith(1, 1, 1);
-    groups.add(new Caller(2 * MAX_BYTES)); // longer than a group: alone
+    add(new Caller(2 * MAX_BYTES)); // longer than a group: alone
     assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1, 1, 1, 1);
   }
 
@@ -228,7 +215,7 @@ class ProposalBatcherTest {
   void groupsNeverOutgrowTheirLimit() {
     callers(2);
     for (int i = 0; i < 5; i++) {
-      groups.add(new Caller(400));
+      add(new Caller(400));
     }
     for (int i = 0; i < 4; i++) {
       apply(i);
@@ -272,7 +259,7 @@ class ProposalBatcherTest {
     callers(2);
     Caller before = callers(1).get(0);
     Caller several = new Caller(Commands.of(List.of(new Request.Clock(0), new Request.Clock(0))));
-    groups.add(several);
+    add(several);
     Caller behind = callers(1).get(0);
     for (int entry = 0; entry < proposed.size(); entry++) {
       apply(entry);
@@ -302,9 +289,9 @@ class ProposalBatcherTest {
             Commands.stamp(first, 1, 3))) {
       proposed.clear();
       callers(2);
-      groups.add(new Caller(first));
-      groups.add(new Caller(bytes));
-      groups.add(new Caller(first));
+      add(new Caller(first));
+      add(new Caller(bytes));
+      add(new Caller(first));
       for (int entry = 0; entry < proposed.size(); entry++) {
         proposed.get(entry).answer().completeExceptionally(new IOException("no leader"));
       }
@@ -328,18 +315,22 @@ class ProposalBatcherTest {
               }
               return answer;
             },
+            owner,
             clock.scheduler(),
             Integer.MAX_VALUE,
             times::add);
     List<Caller> callers = IntStream.range(0, 100_000).mapToObj(i -> new Caller(1)).toList();
-    callers.forEach(instant::add);
+    callers.forEach(caller -> add(instant, caller));
     first.get(0).completeExceptionally(new IOException("no leader"));
-    assertThat(callers.subList(2, 100_000)).allMatch(c -> c.answers.equals(List.of("refused")));
+    await()
+        .untilAsserted(() ->
+            assertThat(callers.subList(2, 100_000))
+                .allMatch(c -> c.answers.equals(List.of("refused"))));
   }
 
   @Test
   void aProposalThatThrowsHoldsUpNobodyAfterIt() {
-    groups.add(
+    add(
         new Caller(1) {
           @Override
           public void applied(Reply reply, @Nullable EntryTimes entry) {
@@ -361,9 +352,17 @@ class ProposalBatcherTest {
     assertThat(callers.get(0).answers).containsExactly("lost");
   }
 
+  private void add(Caller caller) {
+    add(groups, caller);
+  }
+
+  private void add(ProposalBatcher batcher, Caller caller) {
+    owner.execute(() -> batcher.add(caller));
+  }
+
   private List<Caller> callers(int count) {
     List<Caller> callers = IntStream.range(0, count).mapToObj(i -> new Caller(1)).toList();
-    callers.forEach(groups::add);
+    callers.forEach(this::add);
     return callers;
   }
 

@@ -15,6 +15,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
@@ -33,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
@@ -55,12 +57,16 @@ final class SubmitterTest {
   private record Proposed(ProposalGate entry, CompletableFuture<Reply> reply) {}
 
   private Submitter withFreeBytes(long free) {
+    return submitter(free, new WriteBudget(10, 1_000), 1_000);
+  }
+
+  private Submitter submitter(long free, WriteBudget budget, int commandBytes) {
     return new Submitter(
         new Route(),
         scheduler,
         new ReserveGate(new DiskReserve("n1", 2, () -> free, scheduler), keys -> 0),
-        new WriteBudget(10, 1_000),
-        1_000,
+        budget,
+        commandBytes,
         Duration.ofMinutes(1),
         times -> {});
   }
@@ -155,6 +161,62 @@ final class SubmitterTest {
         .isCompletedWithValueMatching(reply -> reply.outcomes().get(0) instanceof Outcome.Conflict);
   }
 
+  @Test
+  void aPauseHoldsLaterWritesUpAndLetsThemGoBeforeTheNextPause() {
+    leads = true;
+    Submitter leader = withFreeBytes(1L << 40);
+    run(leader, "xx");
+    apply(0); // opens the session
+    CompletableFuture<?> quiet = leader.pause(request -> true);
+    Stream.of("aa", "bb").forEach(keys -> run(leader, keys));
+    assertThat(quiet).isNotDone();
+    apply(1);
+    assertThat(quiet).isDone();
+    assertThat(proposed).hasSize(2);
+    assertThat(leader.urgent(URGENT, deadline())).isNotDone();
+    apply(2);
+
+    CompletableFuture<?> next =
+        leader.together(() -> {
+          leader.resume();
+          return leader.pause(request -> true);
+        });
+
+    assertThat(Commands.decode(proposed.get(3).entry().getContent()).requests()).hasSize(2);
+    assertThat(next).isNotDone();
+    apply(3);
+    assertThat(next).isDone();
+  }
+
+  @Test
+  void writesOfAnyLengthAndNumberWaitForAReservationUpToTheLimit() {
+    leads = true;
+    int limit = 600;
+    Submitter leader = submitter(1L << 40, new WriteBudget(limit, 1 << 24), 1 << 20);
+    Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
+    leader.arbiter().tail().carriedOut(1, List.of(transaction("aa")), List.of(conflict));
+    Mutation large = Mutation.put(new byte[] {'a'}, new byte[300_000]);
+    var reserving =
+        new TransactionRequest(1, List.of(large), List.of(), List.of()).with(new Priority(5, true));
+    write(leader, new Request.OnePhase(reserving));
+    apply(0); // opens the session
+    apply(1, conflict);
+
+    Request delete = new Request.Write(List.of(Mutation.delete(large.key())));
+    write(leader, new Request.Write(List.of(large)));
+    IntStream.range(1, limit).forEach(i -> write(leader, delete));
+    assertThat(proposed).hasSize(2);
+    assertThatThrownBy(write(leader, delete).reply()::join)
+        .hasCauseInstanceOf(OverloadedException.class);
+
+    write(leader, new Request.Write(List.of(Mutation.delete(new byte[] {'b'}))));
+    assertThat(proposed).as("another key").hasSize(3);
+    write(leader, new Request.OnePhase(reserving));
+    apply(3);
+    apply(2);
+    assertThat(proposed).hasSizeGreaterThan(4);
+  }
+
   /* The session forgets an outcome that has come, so outcomeOf could not help the caller. */
   @Test
   void aCallerThatGivesUpJustAfterARefusalIsNotInDoubt() {
@@ -201,7 +263,11 @@ final class SubmitterTest {
   }
 
   private PendingWrite run(Submitter at, String keys) {
-    return at.write(Commands.request(transaction(keys)), Submitter.Condition.NONE, deadline());
+    return write(at, transaction(keys));
+  }
+
+  private PendingWrite write(Submitter at, Request request) {
+    return at.write(Commands.request(request), Submitter.Condition.NONE, deadline());
   }
 
   /* It reads the key of the first letter, and deletes that of the second. */
