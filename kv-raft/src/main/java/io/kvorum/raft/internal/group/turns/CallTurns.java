@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -161,6 +162,7 @@ public final class CallTurns<S> {
   private CompletableFuture<S> await(byte[] key, Map<Arbiter, ? extends RunKeys> parts) {
     Arbiter group = groupOfTurn(key, parts);
     List<ByteString> keys = keysAfter(key, parts.values());
+    List<KeyRange> scans = contendedScans(key, parts.values());
     Turns.Turn before = turn;
     Turns.Turn next = group.join(keys, standing, deadline, before);
     turn = next;
@@ -176,7 +178,7 @@ public final class CallTurns<S> {
           if (!hasTurn) {
             priority.change(Reserving::atOnce);
           }
-          return begin(group, keys);
+          return begin(group.tail(), keys.stream().map(ByteString::toByteArray).toList(), scans);
         });
   }
 
@@ -202,6 +204,17 @@ public final class CallTurns<S> {
         .toList();
   }
 
+  /* The scans in which the run has lost, or which its like would defeat. */
+  private static List<KeyRange> contendedScans(byte[] key, Collection<? extends RunKeys> parts) {
+    List<byte[]> written =
+        parts.stream().flatMap(part -> part.writtenKeys().stream()).limit(MAX_KEYS).toList();
+    return parts.stream()
+        .flatMap(part -> part.scans().stream())
+        .filter(scan -> scan.contains(key) || written.stream().anyMatch(scan::contains))
+        .limit(MAX_KEYS)
+        .toList();
+  }
+
   private List<ByteString> keysAfter(byte[] key, Collection<? extends RunKeys> parts) {
     Set<ByteString> keys = new LinkedHashSet<>();
     scansOf(key, parts).forEach(scan -> keys.add(ByteString.copyFrom(Turns.startOf(scan))));
@@ -212,20 +225,22 @@ public final class CallTurns<S> {
     return keys.stream().limit(MAX_KEYS).toList();
   }
 
-  private CompletableFuture<S> begin(Arbiter group, List<ByteString> keys) {
-    Tail tail = group.tail();
-    if (seesTail && tail.isWhole()) {
+  /* A run that met a pending write which it cannot assume would be dropped, so it waits for those. */
+  private CompletableFuture<S> begin(Tail tail, List<byte[]> keys, List<KeyRange> scans) {
+    TailView pending = tail.underWay();
+    Stream<KeyRange> unassumable =
+        keys.stream().filter(key -> !pending.canAssume(key)).map(KeyRange::only);
+    PendingRequest obstacle =
+        pending.lastWriterIn(seesTail ? Stream.concat(unassumable, scans.stream()).toList() : ALL);
+    if (obstacle != null) {
+      return endOf(List.of(obstacle)).thenCompose(ended -> starts.begin(deadline));
+    } else if (seesTail && tail.isWhole()) {
       return starts.beginFirst(deadline);
     }
-    PendingRequest rival =
-        tail.underWay()
-            .lastWriterIn(
-                seesTail
-                    ? keys.stream().map(key -> KeyRange.only(key.toByteArray())).toList()
-                    : ALL);
+    PendingRequest rival = pending.lastWriterIn(keys.stream().map(KeyRange::only).toList());
     if (rival == null) {
       return starts.begin(deadline);
-    } else if (seesTail && !tail.hasReplica() && rival.startTs() != chainedTs) {
+    } else if (!tail.hasReplica() && rival.startTs() != chainedTs) {
       // A client sees only its own writes, and these only on top of their own snapshot.
       if (rival.startTs() == TransactionRequest.BLIND) {
         return starts.begin(deadline);

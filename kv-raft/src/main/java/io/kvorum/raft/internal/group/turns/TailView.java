@@ -8,6 +8,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.range.Ranges;
+import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.turns.PendingRequest.Change;
@@ -100,6 +101,12 @@ public final class TailView {
       last = newest(writes, sideOf(range), last);
     }
     return last == null ? null : last.request;
+  }
+
+  /** Whether a request could assume what the pending writes make of this key. */
+  boolean canAssume(byte[] key) {
+    Mutation write = changeOf(key).write();
+    return write == null || (AssumedWrites.canBeAssumed(write) && size(write) <= MAX_ASSUMED_BYTES);
   }
 
   /** Whether {@link #stateOf} asks for the stored state of this key. */

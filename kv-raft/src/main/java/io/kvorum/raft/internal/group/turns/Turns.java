@@ -134,12 +134,14 @@ public final class Turns {
   @Nullable ByteString keptFrom(@Nullable Turn own, List<ByteString> keys) {
     try (var _ = lock.hold()) {
       long now = scheduler.nanos();
+      // A call in its turn may write new keys, on which the calls behind it have lost.
+      boolean isInTurn = own != null && own.own.stream().anyMatch(line -> line.running == own);
       for (ByteString key : keys) {
         Line line = lines.get(key);
         if (line != null
             && (own == null || line.running != own)
             && ((line.running != null && line.running.standing.excludesOthers())
-                || (line.isShared(now) && !line.isOpen(now)))) {
+                || (!isInTurn && line.isShared(now) && !line.isOpen(now)))) {
           return key;
         }
       }
