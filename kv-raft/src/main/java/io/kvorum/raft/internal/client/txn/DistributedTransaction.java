@@ -82,6 +82,7 @@ public final class DistributedTransaction extends TransactionAttempt {
   private Map<String, List<byte[]>> expected = Map.of();
 
   private boolean isMistaken;
+  private boolean isReleased; // guarded by this
 
   public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
     super(new ThreadConfinement());
@@ -144,7 +145,9 @@ public final class DistributedTransaction extends TransactionAttempt {
             range -> routes.parts(range).stream().allMatch(piece -> piece.group().equals(name)),
             ticker);
     part.expect(expected.getOrDefault(name, List.of()));
-    part.runOn(snapshots.pending(name, part.snapshotTs()));
+    if (!isReleased) { // a read of another thread may come late, and nobody would release its view
+      part.runOn(snapshots.pending(name, part.snapshotTs()));
+    }
     return part;
   }
 
@@ -221,7 +224,8 @@ public final class DistributedTransaction extends TransactionAttempt {
   }
 
   @Override
-  void release() {
+  synchronized void release() {
+    isReleased = true;
     parts.values().forEach(OpenTransaction::release);
   }
 
