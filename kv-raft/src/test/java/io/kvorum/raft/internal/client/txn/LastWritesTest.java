@@ -41,7 +41,7 @@ final class LastWritesTest {
       LastWrites writes =
           new LastWrites(
               own,
-              pending.navigableKeySet(),
+              (reverse ? pending.descendingMap() : pending).keySet().iterator(),
               key -> pending.get(key) instanceof Mutation.Put put ? put : null,
               reverse);
 
@@ -61,7 +61,7 @@ final class LastWritesTest {
     LastWrites writes =
         new LastWrites(
             own,
-            pending.navigableKeySet(),
+            (reverse ? pending.descendingMap() : pending).keySet().iterator(),
             key -> {
               asked.add(key);
               return pending.get(key);
