@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.lock.LeaseOrigin;
+import io.kvorum.api.internal.LeaseOrigin;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.cli.data.KeySpace;
 import java.util.ArrayList;

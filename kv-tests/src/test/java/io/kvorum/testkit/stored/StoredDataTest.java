@@ -20,7 +20,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.api.internal.lock.LeaseOrigin;
+import io.kvorum.api.internal.LeaseOrigin;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;

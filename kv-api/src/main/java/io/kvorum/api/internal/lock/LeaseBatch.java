@@ -11,7 +11,8 @@ import java.util.UUID;
  * @param sequence rises with each batch; the log ignores a batch that a later batch has overtaken
  * @param acknowledged the sequence of the last batch whose reply has arrived; 0 for none, and then
  *     this batch opens the lease if the group does not know it
- * @param owner tells an operator where the lease was opened, see {@link LeaseOrigin}
+ * @param owner tells an operator where the lease was opened, see {@link
+ *     io.kvorum.api.internal.LeaseOrigin}
  * @param ends whether the lease ends after the steps
  */
 public record LeaseBatch(

@@ -51,7 +51,9 @@ public final class LockKeys {
   /** Follows the seats of its lock, so that it lies in their group. */
   record OriginKey(String lock, int number, UUID claim) {}
 
-  /** The key for the {@link LeaseOrigin} of a claim that transactions keep. */
+  /**
+   * The key for the {@link io.kvorum.api.internal.LeaseOrigin} of a claim that transactions keep.
+   */
   public static byte[] originKey(String lock, UUID claim) {
     return joined(SEAT_PREFIX, ORIGIN_KEY.encode(new OriginKey(lock, MOST_PERMITS, claim)));
   }

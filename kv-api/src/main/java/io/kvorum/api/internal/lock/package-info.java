@@ -12,11 +12,10 @@
  *
  * <p>The id of a claim is a UUID: of version 8 for a candidate of an election, else of version 4.
  *
- * <p><b>The host and process of a claim</b> are in its {@link
- * io.kvorum.api.internal.lock.LeaseOrigin}. The state machine stores that text once, as the owner
- * of the lease. A claim that transactions keep has no such record, and writes a key of its own. The
- * seat has no room for it: clients of 0.11 accept no further component, and return the holder as
- * the name of a leader.
+ * <p><b>The host and process of a claim</b> are in its {@link io.kvorum.api.internal.LeaseOrigin}.
+ * The state machine stores that text once, as the owner of the lease. A claim that transactions
+ * keep has no such record, and writes a key of its own. The seat has no room for it: clients of
+ * 0.11 accept no further component, and return the holder as the name of a leader.
  *
  * <p>The Spring Boot starter keeps the locks of ShedLock below {@code kvorum.lock/shedlock/}.
  *

@@ -240,7 +240,7 @@ final class PostgresFolder {
 
     /* The rows of an earlier load may have allowed a primary key. */
     private String admitNullInKey() {
-      return ("SELECT count(*) > 0 AS has_key, min(conname) AS key FROM pg_constraint\n")
+      return "SELECT count(*) > 0 AS has_key, min(conname) AS key FROM pg_constraint\n"
           + ("  WHERE contype = 'p' AND conrelid = " + id + "::regclass \\gset\n")
           + ("\\if :has_key\nALTER TABLE " + name + " DROP CONSTRAINT :\"key\"")
           + key.values().stream()

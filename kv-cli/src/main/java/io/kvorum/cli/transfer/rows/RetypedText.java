@@ -80,7 +80,7 @@ final class RetypedText {
         if (ConvertedCells.kept(old).anyMatch(each -> each.compareTo(shown) == 0)
             || ConvertedCells.isShownAs(old, shown, NumberText.isScientific(saved))
             || (hasFixedDecimals
-                && old.setScale(shown.scale(), RoundingMode.HALF_UP).equals(shown))) {
+                && old.setScale(shown.scale(), RoundingMode.HALF_UP).compareTo(shown) == 0)) {
           return true;
         }
       }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal.lock;
+package io.kvorum.api.internal;
 
-import io.kvorum.api.internal.ProcessName;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
