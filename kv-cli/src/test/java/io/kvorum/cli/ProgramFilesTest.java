@@ -103,6 +103,19 @@ final class ProgramFilesTest extends OneNodeFixture {
             Duration.ofSeconds(5)));
   }
 
+  @Test
+  void anExportThatAnotherProgramHasEditedKeepsItsEscapes() throws IOException {
+    Part formula = new Part(1, "=1+1", "", null, null, null, null, null, null);
+    parts.put(formula);
+    Path export = dir.resolve("parts.csv");
+    run(0, "tables export parts " + export);
+    String edited = Files.readString(export).replaceFirst("\"id\"", "id");
+
+    assertThat(load(2, edited, "--from other").err()).contains("kv:base", "leave out --from other");
+    load(0, edited, "");
+    assertThat(rows()).containsExactly(formula);
+  }
+
   private Run load(int code, String content, String options) throws IOException {
     Path file = Files.writeString(dir.resolve("rows"), content);
     return run(code, ("tables import parts " + file + " " + options).strip());

@@ -27,6 +27,12 @@ public interface CsvCells {
       Notices notices)
       throws IOException {
     Origin database = source.database();
+    if (database == Origin.OTHER && hasBases) { // it would take the export's escapes for text
+      throw header
+          .place()
+          .refused(
+              "the column kv:base shows that this is an edited export; leave out --from other");
+    }
     return database != null
         ? new DatabaseCells(database, source, header, text, limit, notices)
         : new TypedCells(
