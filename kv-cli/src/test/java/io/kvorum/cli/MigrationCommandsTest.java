@@ -90,8 +90,13 @@ final class MigrationCommandsTest extends OneNodeFixture {
     assertThat(answering("no\n", "tables rollback d-old").code()).isOne();
     assertThat(tables.migration.phase()).isEqualTo(Migration.Phase.COPYING);
 
-    assertThat(answering("yes\n", "tables rollback d-old").out())
-        .contains("rows of table d-new", "rolled back");
+    try (AuditLines audit = new AuditLines()) {
+      assertThat(answering("yes\n", "tables rollback d-old").out())
+          .contains("rows of table d-new", "rolled back");
+      assertThat(audit.of("roll-back-migration"))
+          .hasSize(2)
+          .allMatch(line -> line.contains("old_table=d-old new_table=d-new"));
+    }
 
     run(0, "tables delete d-old 2");
     tables.migration.start();
@@ -131,6 +136,8 @@ final class MigrationCommandsTest extends OneNodeFixture {
     tables.migration.complete();
     String undo = "undo --yes --prefix=c- --timestamp=" + ready;
     assertThat(output(2, undo)).contains("the phase of its migration has changed", "--overwrite");
+    assertThat(output(0, undo.replace("=c-", "=c-old/") + " --overwrite"))
+        .contains("Undo table c-new to the same time");
 
     run(0, undo + " --overwrite");
 

@@ -49,8 +49,8 @@ final class RollBackCommand implements Callable<Integer> {
         new AuditedRun(
             cluster,
             CommandEvent.of("roll-back-migration")
-                .with("from", state.from())
-                .with("to", state.to()),
+                .with("old_table", state.from())
+                .with("new_table", state.to()),
             cluster.timestamp(table.keys()))) {
       long deleted = removal.rollBack(state);
       audit.done(deleted, cluster.timestamp(table.keys()));

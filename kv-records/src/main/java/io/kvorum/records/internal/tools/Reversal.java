@@ -16,7 +16,10 @@ import io.kvorum.records.internal.schema.Schema;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +81,12 @@ public final class Reversal {
               + ", because "
               + mismatch.get()
               + ". Every instance that uses it must restart");
+      for (String partner : partnersLeft(present, old)) {
+        remarks.add(
+            "shares that phase with another table. Undo table "
+                + partner
+                + " to the same time, unless this undo includes it");
+      }
     } else if (old != null && result != null) {
       extend(
           result,
@@ -85,6 +94,19 @@ public final class Reversal {
           index ->
               history.hasEnd() ? after == null || !after.indexes.containsKey(index) : overwrites);
     }
+  }
+
+  /* The other tables of the migrations whose phase goes back. */
+  private static Set<String> partnersLeft(Schema present, @Nullable Schema old) {
+    Set<String> partners = new TreeSet<>();
+    if (old != null && !Objects.equals(present.incoming, old.incoming)) {
+      partners.add(
+          requireNonNull(present.incoming == null ? old.incoming : present.incoming).from());
+    }
+    if (old != null && !Objects.equals(present.outgoing, old.outgoing)) {
+      partners.add(requireNonNull(present.outgoing == null ? old.outgoing : present.outgoing).to());
+    }
+    return partners;
   }
 
   private static @Nullable Schema parse(String name, byte @Nullable [] value) {
