@@ -160,8 +160,10 @@ record Admission(OwnerEntry asker, StoredKeys keys, @Nullable StoredOwners regis
               + asker.describe()
               + ", because "
               + inner.get().describe()
-              + " lies within its prefix. Remove its own entries with"
-              + " entries().filter(...).removeAll(), or everything with deletePrefix");
+              + " lies within its prefix. If that prefix lacks a separator, as in \"cart/1/\", add"
+              + " one. To remove some entries, open it with overlappingMap and call"
+              + " entries().filter(...).removeAll(). deletePrefix removes the keys of all owners"
+              + " within a prefix");
     }
   }
 
