@@ -290,6 +290,16 @@ final class ProgramFilesTest extends OneNodeFixture {
     assertThat(rows().getFirst().lasts()).isEqualTo(Duration.ofMinutes(90));
   }
 
+  /* A spreadsheet and printf("%g") both show 123456789012 so. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1.23457E+11", "1.23E+11", "1.23457e+11"})
+  void aLongNumberWithFewDigitsIsRefusedFromAnyProgram(String rounded) throws IOException {
+    for (String from : List.of("--from other", "--from sqlite", "")) {
+      assertThat(load(2, "id,name\n" + rounded + ",a\n", from).err()).contains("field id");
+    }
+    assertThat(rows()).isEmpty();
+  }
+
   @Test
   void aFileMayHaveOnlyTheKey() throws IOException {
     assertThat(load(2, "id\n1\n", "").err()).contains("add --from");

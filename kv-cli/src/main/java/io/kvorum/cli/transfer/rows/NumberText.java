@@ -21,7 +21,7 @@ final class NumberText {
   private static final Pattern ZERO_FRACTION = Pattern.compile("\\.0+$");
   private static final Pattern GROUPING = Pattern.compile("[^-\\d]");
   private static final Pattern DIGITS = Pattern.compile("[-+]?\\d+");
-  private static final Pattern POWER = Pattern.compile("-?\\d(\\.\\d{1,14})?[eE]\\+?\\d\\d?");
+  private static final Pattern POWER = Pattern.compile("-?\\d(\\.\\d{1,3})?[eE]\\+?\\d\\d?");
   private static final Pattern SCIENTIFIC = Pattern.compile("-?\\d([.,]\\d{1,14})?E[-+]\\d{2,3}");
 
   enum Mark {
@@ -128,10 +128,11 @@ final class NumberText {
 
   /**
    * The digits of 5.0 or 1e+05; other text is returned unchanged. R writes an exponent where that
-   * is shorter. With more characters than digits, or beyond 15 digits, a program may have rounded.
+   * is shorter. A program may have rounded a number that is longer than its digits, exceeds 15
+   * digits, or has the form of a spreadsheet. The same holds for the five or six digits of %g.
    */
   static String whole(String number) {
-    if (POWER.matcher(number).matches()) {
+    if (POWER.matcher(number).matches() && !isScientific(number)) {
       BigDecimal value = new BigDecimal(number).stripTrailingZeros();
       String digits = value.toPlainString();
       boolean isExact =
