@@ -6,7 +6,6 @@ import java.io.OutputStream;
 import java.io.Writer;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
 import org.apache.commons.csv.QuoteMode;
@@ -43,8 +42,6 @@ public interface CellOutput {
    * the mark of an export, see {@link CsvHeader.Line}.
    */
   final class Csv implements CellOutput {
-    private static final Pattern PLAIN_NAME = Pattern.compile("[\\p{L}\\w$:]+");
-
     private final Writer out;
     private final StringBuilder line = new StringBuilder(); // collects many short writes
     private final CSVPrinter printer;
@@ -53,13 +50,13 @@ public interface CellOutput {
       this.out = out;
       CSVFormat.Builder format = CSVFormat.DEFAULT.builder().setQuoteMode(QuoteMode.ALL);
       printer = format.setDelimiter(separator).setRecordSeparator('\n').get().print(line);
-      printer.print(SpreadsheetCell.guarded(header.getFirst()));
-      for (String name : header.subList(1, header.size())) {
-        if (PLAIN_NAME.matcher(name).matches()) {
-          line.append(separator).append(name);
-        } else {
-          printer.print(SpreadsheetCell.guarded(name));
-        }
+      int marked = CsvHeader.marked(header);
+      for (int i = 0; i < header.size(); i++) {
+        String name = header.get(i);
+        boolean isBare = i != marked && CsvHeader.isPlain(name);
+        line.append(i == 0 ? "" : String.valueOf(separator))
+            .append(
+                isBare ? name : '"' + SpreadsheetCell.guarded(name).replace("\"", "\"\"") + '"');
       }
       endLine();
     }

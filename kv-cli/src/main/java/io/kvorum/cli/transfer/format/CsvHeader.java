@@ -43,9 +43,9 @@ public record CsvHeader(
    * A line that names columns, whatever they mean.
    *
    * @param isQuoted whether it shows that the file quotes all its texts
-   * @param isMarked whether it has the mark of an export: quotes around the first name alone, which
-   *     needs none. Other programs quote all names, or those that need it. A reader of CSV does not
-   *     see the mark, so the file has no column that its user has not asked for
+   * @param isMarked whether it has the mark of an export: quotes around one name alone, which needs
+   *     none. Other programs quote all names, or those that need it. A reader of CSV does not see
+   *     the mark, so the file has no column that its user has not asked for
    * @param isPadded whether each name after the first has spaces around it
    */
   public record Line(
@@ -137,7 +137,7 @@ public record CsvHeader(
       List<CsvRows.Cell> cells = cells(place, text, separator);
       List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
       if (isHeader.test(names)) {
-        boolean isMarked = isMarked(cells);
+        boolean isMarked = isMarked(cells, names);
         boolean isQuoted = isMarked || cells.stream().allMatch(CsvRows.Cell::isQuoted);
         boolean isPadded =
             cells.size() > 1
@@ -151,11 +151,24 @@ public record CsvHeader(
     return Optional.empty();
   }
 
-  private static boolean isMarked(List<CsvRows.Cell> cells) {
+  private static boolean isMarked(List<CsvRows.Cell> cells, List<String> names) {
+    int marked = marked(names);
     return cells.size() > 1
-        && cells.getFirst().isQuoted()
-        && cells.getFirst().text().matches("\\w+") // sqlite3 quotes all letters beyond ASCII
-        && cells.stream().skip(1).noneMatch(cell -> cell.isQuoted() || cell.text().isEmpty());
+        && names.stream().allMatch(CsvHeader::isPlain)
+        && IntStream.range(0, cells.size()).allMatch(i -> cells.get(i).isQuoted() == (i == marked));
+  }
+
+  /** Which name an export quotes: the first in ASCII, because sqlite3 quotes all others. */
+  static int marked(List<String> names) {
+    return IntStream.range(0, names.size())
+        .filter(i -> names.get(i).matches("\\w+"))
+        .findFirst()
+        .orElse(0);
+  }
+
+  /** Whether a name needs no quotes. */
+  static boolean isPlain(String name) {
+    return name.matches("[\\p{L}\\p{M}\\p{N}\\p{Sc}_:]+");
   }
 
   /* None if the text is not one row. */
