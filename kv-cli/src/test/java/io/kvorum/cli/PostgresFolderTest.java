@@ -265,6 +265,25 @@ final class PostgresFolderTest extends OneNodeFixture {
     assertThat(select("table b")).containsExactly("1|b|");
   }
 
+  record Rough(long id, float weight) {}
+
+  record Fine(long id, double weight) {}
+
+  @Test
+  void aRefreshRoundsNoValueIntoTheColumnOfAnEarlierTable() throws Exception {
+    Table.builder("a", Rough.class, "id", Long.class).open(kv).insert(new Rough(1, 0.5f));
+    refresh();
+    kv.deletePrefix("a/".getBytes(UTF_8));
+    Table.builder("a", Fine.class, "id", Long.class).open(kv).insert(new Fine(1, 1.23456789012));
+
+    assertThatThrownBy(this::refresh).hasMessageContainingAll("public.a", "weight", "type");
+    assertThat(select("select weight from a")).containsExactly("0.5");
+
+    psql.query("alter table a alter weight type float8");
+    load();
+    assertThat(select("select weight from a")).containsExactly("1.23456789012");
+  }
+
   @Test
   void aRefreshThatMeetsAnotherTableChangesNothing() throws Exception {
     notes("a").insert(new Note(1, "old"));

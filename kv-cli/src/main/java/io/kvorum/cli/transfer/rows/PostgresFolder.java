@@ -211,6 +211,7 @@ final class PostgresFolder {
       String alter =
           renameColumns()
               + ("ALTER TABLE " + name + "\n" + columns("ADD IF NOT EXISTS ") + ";\n")
+              + refuseOtherTypes()
               + (hasNullInKey ? admitNullInKey() : "");
       Map<String, String> parts =
           Map.of("id", id, "isNew", isNew, "comment", comment, "create", create(), "alter", alter);
@@ -236,6 +237,21 @@ final class PostgresFolder {
         }
       });
       return statements.toString();
+    }
+
+    /* A table may have been made anew under its name, and COPY would round into the old types. */
+    private String refuseOtherTypes() {
+      String wanted =
+          types.entrySet().stream()
+              .map(column ->
+                  "(" + literal(column.getKey()) + ", " + literal(column.getValue()) + ")")
+              .collect(joining(", "));
+      return "SELECT format('DO %L', format('BEGIN RAISE USING MESSAGE = %L; END', format(\n"
+          + "    'the column %I of %s needs the type %s; alter it, or drop the table',\n"
+          + ("    attname, " + id + ", type)))\n")
+          + ("  FROM pg_attribute JOIN (VALUES " + wanted + ") wanted (name, type)\n")
+          + "    ON attname = name AND atttypid <> type::regtype\n"
+          + ("  WHERE attrelid = " + id + "::regclass \\gexec\n");
     }
 
     /* The rows of an earlier load may have allowed a primary key. */
