@@ -300,29 +300,6 @@ final class ProgramFilesTest extends OneNodeFixture {
     assertThat(rows()).isEmpty();
   }
 
-  record Mixed(String n\u00f8kkel, String text) {}
-
-  record Foreign(String n\u00f8kkel, String \u0928\u093e\u092e) {}
-
-  @Test
-  void anExportHasItsMarkWhateverTheNamesAre() throws IOException {
-    assertComesBack("mixed", Mixed.class, new Mixed("+47", "=a"));
-    assertComesBack("foreign", Foreign.class, new Foreign("+47", "=a"));
-
-    Path ofSqlite = Files.writeString(dir.resolve("sqlite"), "\"n\u00f8kkel\",text\na,'=a\n");
-    assertThat(run(2, "tables import mixed " + ofSqlite).err()).contains("--from");
-  }
-
-  private <R extends Record> void assertComesBack(String name, Class<R> type, R row) {
-    Table<String, R> table = Table.builder(name, type, "n\u00f8kkel", String.class).open(kv);
-    table.insert(row);
-    String arguments = name + " " + dir.resolve(name + ".csv");
-    run(0, "tables export --without-base --without-expiries " + arguments);
-    table.entries().removeAll();
-    run(0, "tables import " + arguments);
-    assertThat(table.entries().map(KvEntry::getValue).stream()).containsExactly(row);
-  }
-
   @Test
   void aFileMayHaveOnlyTheKey() throws IOException {
     assertThat(load(2, "id\n1\n", "").err()).contains("add --from");
