@@ -164,7 +164,9 @@ public final class SessionRenewal {
       while (to > from && cursor.next()) {
         long life = factor * (LogTime.millisOf(cursor.expireAt()) - from);
         KeyValue seat = cursor.entry();
-        if (life > 0 && life + to - from < MAX_LIFE_MILLIS && !seat.isLarge()) {
+        boolean isOrigin =
+            LockKeys.claimOfOrigin(seat.key()) != null; // each renewal writes it anew
+        if (life > 0 && life + to - from < MAX_LIFE_MILLIS && !seat.isLarge() && !isOrigin) {
           bytes += seat.key().length + 2L * seat.value().length;
           if (bytes > MAX_SEAT_BYTES) {
             break;

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -148,6 +149,22 @@ final class SessionRenewalTest {
 
     assertThat(Commands.of(leap).size()).isLessThan(1 << 19);
     assertThat(seatsAt(BEGIN + HOUR + 1_000)).hasSizeBetween(900, 1_200);
+  }
+
+  @Test
+  void theOriginsOfWaitersTakeNoRoomFromSeats() {
+    apply(BEGIN, new Request.RaiseLevel(3));
+    Duration life = Duration.ofSeconds(4);
+    List<Mutation> keys = new ArrayList<>(List.of(Mutation.put(seat(0), new byte[50], life)));
+    for (int i = 1; i <= 1_000; i++) {
+      keys.add(Mutation.put(LockKeys.originKey("busy", new UUID(0, i)), new byte[50], life));
+    }
+    apply(BEGIN, new Request.Write(keys));
+
+    apply(new Command(LogTime.ofMillis(BEGIN), SessionRenewal.leap(store, BEGIN, BEGIN + HOUR)));
+
+    assertThat(seatsAt(BEGIN + HOUR + 1_000).stream().map(LockKeys.SeatKey::decode))
+        .contains(new LockKeys.SeatKey("lock", 0));
   }
 
   private static byte[] seat(int number) {
