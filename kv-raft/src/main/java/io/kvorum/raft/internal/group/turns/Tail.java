@@ -111,6 +111,7 @@ public final class Tail {
   private volatile boolean hasReplica;
   private volatile long carriedIndex;
   private volatile long carriedTs; // of the last commit that has changed keys
+  private volatile boolean hasFinished; // perhaps, and their waiters are not told
 
   private final ShortLock lock = new ShortLock();
   private final Multiset<Long> viewed = HashMultiset.create(); // generations; guarded by lock
@@ -603,6 +604,7 @@ public final class Tail {
     long entryTs = lastTs;
     carriedTs = entryTs;
     if (isKept || hasConflict) {
+      hasFinished = true;
       pipeline.executeAlone(() -> resolve(index, entryTs, requests, outcomes));
     } else {
       raise(missedTs, entryTs);
@@ -649,6 +651,7 @@ public final class Tail {
     } else if (known.place == NOWHERE) {
       known.commitTs = ts;
       outdate(APPENDED);
+      finished.add(known);
       return add(known, ts);
     } else if (known.place > APPENDED) { // else this is a repetition
       finish(known, ts);
@@ -671,7 +674,8 @@ public final class Tail {
 
   /** All that was carried out can be read now. */
   public void applied() {
-    if (isKept) { // else its waiters were told when it was dropped
+    if (hasFinished) {
+      hasFinished = false;
       pipeline.executeAlone(this::tellWaiters);
     }
   }

@@ -22,6 +22,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -159,6 +160,31 @@ final class SubmitterTest {
         .containsExactly('b', 'a', 'm');
     assertThat(run(leader, "ac").reply())
         .isCompletedWithValueMatching(reply -> reply.outcomes().get(0) instanceof Outcome.Conflict);
+  }
+
+  /* The first conflict starts the tail, so it learns of the winner only from the log. */
+  @Test
+  void aForwardedWriteThatWouldLoseToAnEarlierCommitIsAnswered() {
+    leads = true;
+    Submitter leader = withFreeBytes(1L << 40);
+    Tail tail = leader.arbiter().tail();
+    tail.followsLog();
+    List<Request> entry = List.of(new Request.Once(1, 1, 0, transaction("aa")), transaction("aa"));
+    Outcome conflict = new Outcome.Conflict(ConflictKind.WRITE, new byte[] {'a'});
+    var _ =
+        leader.together(() -> { // the pipeline is busy until the entry is applied
+          tail.carriedOut(1, entry, List.of(new Outcome.Committed(7), conflict));
+          tail.applied();
+          return CompletableFuture.completedFuture(true);
+        });
+
+    for (long sender : new long[] {1, -1}) { // a follower and a client
+      ByteString late = Commands.of(new Request.Once(2, 1, 0, transaction("aa")));
+      assertThat(leader.submitHere(late, sender, deadline()))
+          .isCompletedWithValueMatching(
+              reply -> reply.outcomes().get(0) instanceof Outcome.Conflict);
+    }
+    assertThat(leader.inFlight().writes()).isZero();
   }
 
   @Test
