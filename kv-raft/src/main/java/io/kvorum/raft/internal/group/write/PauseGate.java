@@ -14,9 +14,12 @@ import java.util.function.Predicate;
  */
 final class PauseGate {
 
+  private static final Verdict STOPPED = Verdict.notYet("the replica has stopped");
+
   private final Queue<CompletableFuture<Verdict>> held = new ArrayDeque<>();
   private Predicate<Request> passes = request -> true;
   private int pauses;
+  private boolean isStopped;
 
   /**
    * @param urgent tells which urgent requests pass all the same
@@ -34,9 +37,19 @@ final class PauseGate {
     }
   }
 
+  /** No pause will end any more, so it refuses the commands that would wait. */
+  void stop() {
+    isStopped = true;
+    while (!held.isEmpty()) {
+      held.remove().complete(STOPPED);
+    }
+  }
+
   Verdict check(CommandPart command) {
     if (pauses <= 0 || Urgency.is(command.command(), passes)) {
       return Verdict.PASS;
+    } else if (isStopped) {
+      return STOPPED;
     }
     CompletableFuture<Verdict> resumed = new CompletableFuture<>();
     held.add(resumed);

@@ -346,5 +346,6 @@ final class WritePipeline {
     open.all().forEach(write -> write.stop(reason.get()));
     arbiter.stop();
     throttle.stop();
+    owner.executeAlone(pauses::stop);
   }
 }

@@ -187,6 +187,22 @@ final class SubmitterTest {
     assertThat(leader.inFlight().writes()).isZero();
   }
 
+  /* The groups of a node share the limits, and a pause ends by a timer, which stops too. */
+  @Test
+  void aGroupThatStopsDuringAPauseLeavesItsPlacesInFlight() {
+    leads = true;
+    Submitter leader = withFreeBytes(1L << 40);
+    assertThat(leader.pause(request -> true)).isDone();
+    ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
+    CompletableFuture<Reply> held = leader.submit(put, deadline());
+
+    leader.stop(() -> new UnavailableException("it stops", null));
+
+    assertThatThrownBy(held::join).hasCauseExactlyInstanceOf(UnavailableException.class);
+    assertThat(proposed).isEmpty();
+    assertThat(leader.inFlight().writes()).isZero();
+  }
+
   @Test
   void aPauseHoldsLaterWritesUpAndLetsThemGoBeforeTheNextPause() {
     leads = true;
