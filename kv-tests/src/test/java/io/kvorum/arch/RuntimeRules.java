@@ -106,6 +106,7 @@ final class RuntimeRules {
           Map.entry("api.lock.HeldLock", EnumSet.of(Use.SLEEP)),
           Map.entry("api.internal.call.Blocking", EnumSet.of(Use.SLEEP)),
           Map.entry("api.internal.call.Daemons", THREAD),
+          Map.entry("api.internal.call.ShortLock", EnumSet.of(Use.SLEEP)),
           Map.entry("api.internal.call.ThreadPool", EnumSet.of(Use.CLOCK, Use.SLEEP)),
           // Future.get with a timeout, over several steps.
           Map.entry("api.internal.call.AsyncCall", CLOCK),

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -58,6 +60,37 @@ final class ShortLockTest {
     } finally {
       isOver.set(true);
     }
+  }
+
+  /* A holder can lose its carrier where no code shows it, as at a monitor of the JDK. */
+  @Test
+  void virtualThreadsThatWaitLeaveACarrierToTheHolder() throws InterruptedException {
+    CountDownLatch holds = new CountDownLatch(1);
+    CountDownLatch asks = new CountDownLatch(Runtime.getRuntime().availableProcessors());
+    FutureTask<Boolean> holder =
+        new FutureTask<>(() -> {
+          try (var _ = lock.hold()) {
+            holds.countDown();
+            return asks.await(60, SECONDS);
+          }
+        });
+    Thread.startVirtualThread(holder);
+    holds.await();
+    AtomicInteger stillInterrupted = new AtomicInteger();
+    Runnable waiter =
+        () -> {
+          Thread.currentThread().interrupt(); // then no park would leave the carrier
+          asks.countDown();
+          increment();
+          stillInterrupted.addAndGet(Thread.interrupted() ? 1 : 0);
+        };
+    List<Thread> waiters =
+        IntStream.range(0, 1_000).mapToObj(i -> Thread.startVirtualThread(waiter)).toList();
+
+    for (Thread one : waiters) {
+      assertThat(Blocking.join(one, SECONDS.toNanos(30))).isTrue();
+    }
+    assertThat(stillInterrupted).hasValue(waiters.size());
   }
 
   /* The last of these threads gets the carrier of the one that asks for the lock. */
