@@ -69,6 +69,9 @@ public final class SnapshotHolds {
    */
   public void note(HoldProto hold) {
     long oldest = watermark.getAsLong();
+    if (!hold.getEnds() && hold.getTimestamp() < oldest) { // the last renewal still serves others
+      throw new ReadTimestampCompactedException(hold.getTimestamp(), oldest);
+    }
     Duration open = Duration.ofMillis(hold.getOpenMillis());
     boolean mustEnd = open.compareTo(retention) >= 0 && isDiskTight.getAsBoolean();
     long now = ticker.nanos();
@@ -76,8 +79,6 @@ public final class SnapshotHolds {
       boolean isNew = holds.remove(hold.getId()) == null;
       if (hold.getEnds()) {
         return;
-      } else if (hold.getTimestamp() < oldest) {
-        throw new ReadTimestampCompactedException(hold.getTimestamp(), oldest);
       } else if (mustEnd) {
         throw new ReadTimestampCompactedException(
             "the disk of a replica is nearly full, and the snapshot keeps old versions on it",
