@@ -10,8 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * and the application keeps all carriers busy, the platform threads behind it sleep on. So here a
  * virtual thread never joins the queue: it spins, and keeps its carrier until it has left the lock.
  *
- * A holder may still wait where no code shows it: for a disk, or at a monitor of the JDK while it loads
- * a class. That wait may need a carrier to end. So after a very long spin the virtual threads poll.
+ * A holder may still wait for a disk, or at a monitor of the JDK while it loads a class. That wait
+ * may need a carrier to end. So after a very long spin the virtual threads poll.
  */
 
 /**

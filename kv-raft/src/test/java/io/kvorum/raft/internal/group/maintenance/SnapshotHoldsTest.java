@@ -15,7 +15,7 @@ final class SnapshotHoldsTest {
 
   private static final long WATERMARK = 10;
 
-  /* One hold stands for all snapshots of a process, so a late one must not cost the others theirs. */
+  /* One hold stands for all snapshots of a process, and the others still need it. */
   @Test
   void aRenewalForACollectedStateLeavesTheEarlierOneStanding() {
     SnapshotHolds holds =
