@@ -146,8 +146,10 @@ public final class CallTurns<S> {
    * The start of the next run, after one that has depended on the pending write of a key in a way
    * that it cannot assume. All further runs read committed state.
    */
-  public CompletableFuture<S> afterDrop(Map<Arbiter, ? extends RunKeys> run, byte[] key) {
+  public CompletableFuture<S> afterDrop(
+      Map<Arbiter, ? extends RunKeys> run, byte[] key, long bodyNanos) {
     seesTail = false;
+    standing = standing.afterDrop(bodyNanos);
     return takesTurns()
         ? await(key, run)
         : awaitTail(run).thenCompose(ended -> starts.begin(deadline));

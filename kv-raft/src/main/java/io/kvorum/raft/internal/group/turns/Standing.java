@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
  *
  * @param losses its runs that others have defeated
  * @param wastedNanos the time of their bodies
- * @param bodyNanos the time of the last of them
- * @param metClaim whether the claim of another process has refused the last of them
+ * @param bodyNanos the time of its last body
+ * @param metClaim whether the claim of another process has refused its last lost run
  * @param spansGroups whether its runs take locks, which the tail cannot see through
  * @param scans whether it has lost within a scanned range, where it cannot assume a pending write
  * @param isPressed whether it starves regardless of its losses
@@ -44,6 +44,11 @@ public record Standing(
     boolean pressed = isPressed || (toClaim && metClaim);
     return new Standing(
         losses + 1, wastedNanos + nanos, nanos, toClaim, overGroups, scans, pressed);
+  }
+
+  /** A dropped run is no loss, but it tells how long the body takes. */
+  Standing afterDrop(long nanos) {
+    return new Standing(losses, wastedNanos, nanos, metClaim, spansGroups, scans, isPressed);
   }
 
   /** A call starves early if it has no time for more losses, or to sit out a round of claims. */

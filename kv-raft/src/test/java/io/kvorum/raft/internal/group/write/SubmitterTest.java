@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.DiskFullException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
@@ -22,6 +23,11 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.group.turns.Arbiter;
+import io.kvorum.raft.internal.group.turns.CallPriority;
+import io.kvorum.raft.internal.group.turns.CallTurns;
+import io.kvorum.raft.internal.group.turns.RunKeys;
+import io.kvorum.raft.internal.group.turns.RunStarts;
 import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -32,8 +38,12 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -257,6 +267,52 @@ final class SubmitterTest {
     apply(3);
     apply(2);
     assertThat(proposed).hasSizeGreaterThan(4);
+  }
+
+  /* It waits for the pending write, so it begins together with the next first run. */
+  @Test
+  void firstRunsYieldToASlowBodyWhoseRunWasDropped() {
+    leads = true;
+    byte[] key = {'a'};
+    Set<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);
+    written.add(key);
+    var run = Map.of(submitter.arbiter(), new Run(written, List.of(), false));
+    CallTurns<Boolean> dropped = call();
+
+    assertThat(dropped.afterDrop(run, key, Duration.ofMillis(15).toNanos())).isCompleted();
+
+    assertThat(call().keptFrom(run)).isEqualTo(key);
+    dropped.end();
+    assertThat(call().keptFrom(run)).isNull();
+  }
+
+  private record Run(Set<byte[]> writtenKeys, List<KeyRange> scans, boolean hasAssumed)
+      implements RunKeys {}
+
+  private CallTurns<Boolean> call() {
+    RunStarts<Boolean> atOnce =
+        new RunStarts<>() {
+          @Override
+          public CompletableFuture<Boolean> begin(Deadline deadline) {
+            return CompletableFuture.completedFuture(true);
+          }
+
+          @Override
+          public CompletableFuture<Boolean> beginFirst(Deadline deadline) {
+            return begin(deadline);
+          }
+
+          @Override
+          public Boolean at(byte[] key, long readTs) {
+            return true;
+          }
+
+          @Override
+          public Arbiter groupOf(byte[] key) {
+            return submitter.arbiter();
+          }
+        };
+    return new CallTurns<>(atOnce, new CallPriority(scheduler), deadline());
   }
 
   /* The session forgets an outcome that has come, so outcomeOf could not help the caller. */
