@@ -432,7 +432,7 @@ public final class Tail {
       }
     } else {
       request.isDoomed = doom != null;
-      lastSent += GAP;
+      lastSent = (open.higherKey(SENT) == null ? SENT : lastSent) + GAP; // so it never overflows
       var _ = add(request, lastSent);
     }
     publish();
