@@ -104,13 +104,15 @@ final class ResumedWatchTest {
         }
       }
       long lost = lateCommit(cluster.start("n1").kv());
-      long unused = put(cluster.node("n2").kv(), IDLE);
+      // Within the same millisecond, the other group could commit at that very timestamp.
+      await().pollDelay(Duration.ofMillis(10)).until(() -> true);
+      assertThat(put(cluster.node("n2").kv(), IDLE)).isGreaterThan(lost);
 
       cluster.stop("n1");
       DurableFiles.deleteTree(disk);
       Files.move(snapshot, disk);
       ReplicatedKv kv = cluster.start("n1").kv();
-      unused = put(kv, BUSY);
+      var _ = put(kv, BUSY);
 
       assertThatThrownBy(() -> firstEvent(kv, KeyRange.only(BUSY), lost))
           .hasCauseInstanceOf(ReadTimestampCompactedException.class);
