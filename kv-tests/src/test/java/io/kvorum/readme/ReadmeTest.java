@@ -97,7 +97,9 @@ class ReadmeTest {
     assertThat(lines).contains(result);
     // A slow machine may repeat a step of the placement.
     assertThat(lines.stream().distinct()).hasSizeLessThanOrEqualTo(SCREEN_LINES);
-    assertThat(lines).allMatch(line -> line.equals(result) || line.contains("INFO io.kvorum."));
+    assertThat(lines)
+        .filteredOn(line -> !line.contains("Failed to recognize")) // after a contested election
+        .allMatch(line -> line.equals(result) || line.contains("INFO io.kvorum."));
     for (String id : List.of("n1", "n2", "n3")) {
       assertThat(String.join("\n", lines))
           .containsSubsequence(id + ": started at", result, id + ": closed");

@@ -57,7 +57,7 @@ final class LongValuesChild {
   }
 
   private static void run(ReplicatedKv kv) {
-    KvMap<String, byte[]> map = kv.map("k", Codec.utf8(), Codec.bytes());
+    KvMap<String, byte[]> map = kv.map("k/", Codec.utf8(), Codec.bytes());
     map.putAll(
         IntStream.range(0, SHORT)
             .boxed()
@@ -70,7 +70,7 @@ final class LongValuesChild {
     assertThat(count).isEqualTo(KEYS);
 
     List<byte[]> keys =
-        IntStream.range(0, KEYS).mapToObj(i -> Codec.utf8().encode("k" + name(i))).toList();
+        IntStream.range(0, KEYS).mapToObj(i -> Codec.utf8().encode("k/" + name(i))).toList();
     kv.transact(tx -> {
       KeyPages.forEach(tx, keys, (entry, i) -> assertThat(entry).isNotNull());
       return true;

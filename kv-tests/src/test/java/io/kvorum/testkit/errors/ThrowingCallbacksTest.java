@@ -180,7 +180,7 @@ final class ThrowingCallbacksTest {
     } else if (result instanceof ReplicatedKv kv) {
       kv.putAsync(LiveObjects.KEY, LiveObjects.KEY).join();
     } else if (result instanceof Codec<?> codec) {
-      use(objects.node.kv().map("k", Codec.utf8(), codec));
+      use(objects.node.kv().map("k/", Codec.utf8(), codec));
     } else if (result instanceof KvMap<?, ?> map) {
       useCodecs((KvMap<String, String>) map);
     } else if (result instanceof KvListing<?> listing) {
