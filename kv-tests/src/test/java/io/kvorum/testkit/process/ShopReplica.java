@@ -10,6 +10,7 @@ import io.kvorum.records.WorkQueue;
 import io.kvorum.records.Workers;
 import io.kvorum.s3.S3Folder;
 import io.kvorum.s3.S3Server;
+import java.beans.Expression;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,13 +59,24 @@ public final class ShopReplica {
     return Table.builder("orders", Order.class, "id", String.class).index("run", "run").open(kv);
   }
 
+  /* This class also runs on the previous release, in which the payload's erased type is Record. */
+  private static Object enqueue(WorkQueue<Order> queue, Order order) {
+    try {
+      return new Expression(queue, "enqueue", new Object[] {order}).getValue();
+    } catch (RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
   private void order(ReplicatedKv kv, String run) {
     while (isOrdering) {
       long begun = System.nanoTime();
       Order order = new Order(run + "/" + acknowledged.get(), run, 0);
       kv.transact(tx -> {
         orders.in(tx).insert(order);
-        return shipping.in(tx).enqueue(order);
+        return enqueue(shipping.in(tx), order);
       });
       Objects.requireNonNull(orders.get(order.id()), order.id());
       acknowledged.incrementAndGet();
