@@ -59,7 +59,7 @@ class BucketCommandsTest {
       }
       List<String> recover = Stream.concat(s3.stream(), Stream.of("--yes")).toList();
       Run compared = run(recover, "recover", dir + "/data", "--backups", FOLDER);
-      assertThat(compared.out()).as(compared.err()).contains(FOLDER + " are not newer");
+      assertThat(compared.out()).as(compared.err()).contains(FOLDER + "/first are not newer");
       assertThat(run(s3, "backups", "list", FOLDER).out()).hasLineCount(2);
       assertThat(run(s3, "backups", "prune", "--keep=1", FOLDER).out())
           .contains("1 deleted, 1 kept");
