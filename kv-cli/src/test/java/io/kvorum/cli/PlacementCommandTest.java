@@ -62,7 +62,9 @@ final class PlacementCommandTest {
     try (KvNode node = restored.start()) {
       ClusterStatus status = node.cluster().status();
       assertThat(status.isPaused()).isFalse();
-      assertThat(status.groups()).extracting(ClusterStatus.Group::name).containsExactly("");
+      assertThat(status.groups())
+          .extracting(ClusterStatus.Group::name)
+          .containsExactly("", "cache");
       assertThat(status.toString()).doesNotContain("drained", "zone");
       try (KvNode learner = builder(1).cluster("second").start()) {
         await().atMost(Duration.ofMinutes(2)).until(() -> learner.ready().isYes());
