@@ -285,6 +285,22 @@ final class PostgresFolderTest extends OneNodeFixture {
   }
 
   @Test
+  void aRefreshChangesNoTableThatInheritsFromACopy() throws Exception {
+    notes("a").insert(new Note(1, "old"));
+    refresh();
+    psql.query("create table mine () inherits (a); insert into mine values (2, 'mine');");
+    refresh();
+    assertThat(select("select text from mine")).containsExactly("mine");
+
+    kv.deletePrefix("a/".getBytes(UTF_8));
+    Table.builder("a", Fine.class, "id", Long.class).open(kv).insert(new Fine(1, 0.5));
+
+    assertThatThrownBy(this::refresh).hasMessageContaining("child tables");
+    assertThat(select("select count(*) from pg_attribute where attname = 'weight'"))
+        .containsExactly("0");
+  }
+
+  @Test
   void aRefreshThatMeetsAnotherTableChangesNothing() throws Exception {
     notes("a").insert(new Note(1, "old"));
     refresh();

@@ -38,6 +38,7 @@ final class PostgresFolder {
    * A refresh knows its tables by their comments. It truncates them, because a DELETE would follow
    * foreign keys into other tables. A transaction with an older snapshot would then find them
    * empty, unless COPY freezes the rows. FREEZE does not work behind psql's own savepoints.
+   * Without ONLY, a change of columns would reach the tables that inherit them.
    */
 
   static final String SCRIPT = "load.sql";
@@ -210,7 +211,7 @@ final class PostgresFolder {
     private String createOrAdapt() {
       String alter =
           renameColumns()
-              + ("ALTER TABLE " + name + "\n" + columns("ADD IF NOT EXISTS ") + ";\n")
+              + ("ALTER TABLE ONLY " + name + "\n" + columns("ADD IF NOT EXISTS ") + ";\n")
               + refuseOtherTypes()
               + (hasNullInKey ? admitNullInKey() : "");
       Map<String, String> parts =
@@ -231,7 +232,7 @@ final class PostgresFolder {
                 .append("SELECT bool_or(attname = " + literal(old) + ")")
                 .append(" AND NOT bool_or(attname = " + literal(own) + ") AS is_renamed\n")
                 .append("  FROM pg_attribute WHERE attrelid = " + id + "::regclass \\gset\n")
-                .append("\\if :is_renamed\nALTER TABLE " + name)
+                .append("\\if :is_renamed\nALTER TABLE ONLY " + name)
                 .append(" RENAME " + quoted(old) + " TO " + quoted(own) + ";\n\\endif\n");
           }
         }
@@ -258,7 +259,7 @@ final class PostgresFolder {
     private String admitNullInKey() {
       return "SELECT count(*) > 0 AS has_key, min(conname) AS key FROM pg_constraint\n"
           + ("  WHERE contype = 'p' AND conrelid = " + id + "::regclass \\gset\n")
-          + ("\\if :has_key\nALTER TABLE " + name + " DROP CONSTRAINT :\"key\"")
+          + ("\\if :has_key\nALTER TABLE ONLY " + name + " DROP CONSTRAINT :\"key\"")
           + key.values().stream()
               .map(part -> ", ALTER " + quoted(part) + " DROP NOT NULL")
               .collect(joining())
