@@ -200,7 +200,7 @@ final class ThrowingCallbacksTest {
     kv.deletePrefix(LiveObjects.KEY);
     KvMirror<String, String> mirror = objects.closeLater(map.mirror(10, PATIENCE));
     mirror.onChange((key, before, now) -> {});
-    long written = kv.put(new byte[] {'k', 'k'}, LiveObjects.KEY).timestamp();
+    long written = kv.put(new byte[] {'k', '/', 'k'}, LiveObjects.KEY).timestamp();
     await()
         .atMost(PATIENCE)
         .until(() -> mirror.timestamp() >= written || catchThrowable(mirror::size) != null);
