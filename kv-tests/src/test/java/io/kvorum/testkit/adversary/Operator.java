@@ -2,6 +2,7 @@
 package io.kvorum.testkit.adversary;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
@@ -74,7 +75,7 @@ final class Operator {
         trace.act("hand-overs", "hands " + group + " over to " + successor);
         try {
           replica.transferLeadership(successor, CALL);
-        } catch (KvException e) {
+        } catch (KvException | InvalidArgumentException e) { // the members change meanwhile
           trace.note("OPERATOR: the hand-over has failed: " + e);
         }
       }
