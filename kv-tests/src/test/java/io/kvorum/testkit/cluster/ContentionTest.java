@@ -331,6 +331,28 @@ final class ContentionTest {
     load.join();
   }
 
+  /* If all of them reserved at once, each would run again for each older one. */
+  @Test
+  void bodiesThatReserveAfterOneLossRunTwice() {
+    ReplicatedKv kv = cluster.awaitLeader().kv().withTimeout(PATIENCE);
+    int calls = 12;
+    AtomicInteger runs = new AtomicInteger();
+
+    callers(
+            calls,
+            caller -> {
+              long _ =
+                  kv.transact(tx -> {
+                    runs.incrementAndGet();
+                    return increment(kv, tx, 600);
+                  });
+            })
+        .join();
+
+    assertThat(accounts(kv, "hot").get(0L)).isEqualTo(calls);
+    assertThat(runs).hasValueLessThan(3 * calls);
+  }
+
   @Test
   void additionsDoNotWaitForACallThatReservesAnotherKey() {
     ReplicatedKv kv = nodes().get(0);

@@ -52,6 +52,11 @@ public final class CallPriority {
     return reserving.reserves();
   }
 
+  /** Whether a group may hold a reservation of this call. */
+  synchronized boolean hasReserved() {
+    return !reserved.isEmpty();
+  }
+
   synchronized void change(UnaryOperator<Reserving> step) {
     reserving = step.apply(reserving);
   }

@@ -155,9 +155,12 @@ public final class CallTurns<S> {
         : awaitTail(run).thenCompose(ended -> starts.begin(deadline));
   }
 
-  /* The holder of a turn would wait for a reservation. */
+  /*
+   * The holder of a turn would wait for the reservation of a call behind it. But the first run that
+   * asks for one takes a turn, or each slow call would run once for each older one.
+   */
   private boolean takesTurns() {
-    return standing.fitsTurn() && !priority.reserves();
+    return standing.fitsTurn() && !priority.hasReserved();
   }
 
   /* Waits for a turn on the keys that the run has written, and on those that the call has lost on. */
@@ -233,10 +236,11 @@ public final class CallTurns<S> {
     Stream<KeyRange> unassumable =
         keys.stream().filter(key -> !pending.canAssume(key)).map(KeyRange::only);
     PendingRequest obstacle =
-        pending.lastWriterIn(seesTail ? Stream.concat(unassumable, scans.stream()).toList() : ALL);
+        pending.lastWriterIn(
+            seesTail() ? Stream.concat(unassumable, scans.stream()).toList() : ALL);
     if (obstacle != null) {
       return endOf(List.of(obstacle)).thenCompose(ended -> starts.begin(deadline));
-    } else if (seesTail && tail.isWhole()) {
+    } else if (seesTail() && tail.isWhole()) {
       return starts.beginFirst(deadline);
     }
     PendingRequest rival = pending.lastWriterIn(keys.stream().map(KeyRange::only).toList());
