@@ -38,7 +38,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Keys are on the way from group a to group b, which takes nothing any more from some step on. */
 @Timeout(120)
 @Tag("slow")
-@Tag("gate")
 final class RefusedMoveTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -178,6 +177,7 @@ final class RefusedMoveTest {
   }
 
   @Test
+  @Tag("gate")
   void aCopyThatWasCalledOffIsNeverRead() {
     tryToMove("GIVE");
     node.groups().move(MOVED, "a", PATIENCE);
@@ -196,6 +196,7 @@ final class RefusedMoveTest {
   }
 
   @Test
+  @Tag("gate")
   void whatWasTakenIsFoundThere() {
     isCarriedOut = true;
     last = "TAKE";

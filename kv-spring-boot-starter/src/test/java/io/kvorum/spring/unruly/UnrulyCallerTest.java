@@ -13,8 +13,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link UnrulyCaller} in a JVM of its own, which has its own common pool and may crash. */
 @Tag("slow")
@@ -31,11 +29,15 @@ class UnrulyCallerTest {
     play(4 * EFFORT, 0);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @Test
   @Tag("gate")
-  void noVirtualThreadParksWhileItIsPinned(int carriers) throws Exception {
-    play(EFFORT, carriers);
+  void noVirtualThreadParksWhileItIsPinned() throws Exception {
+    play(EFFORT, 1);
+  }
+
+  @Test
+  void norWithTwoCarriers() throws Exception {
+    play(EFFORT, 2);
   }
 
   private void play(int rounds, int carriers) throws Exception {

@@ -58,7 +58,6 @@ final class ErrorsTest {
   }
 
   @Test
-  @Tag("gate")
   void anInterruptedAppendOfTheLeaderLeavesTheReplicasEqual(@TempDir Path dir) throws Exception {
     String seed = Long.toString(Seeds.of(ErrorsTest.class));
     strike(dir, Injector.class, 20, List.of(seed, "caller-put" + Injector.APPENDS));

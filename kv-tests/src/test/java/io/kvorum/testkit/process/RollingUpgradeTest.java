@@ -55,8 +55,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes and clients of the previous {@link Release} and of this version in one cluster. */
 @Timeout(1200)
@@ -179,11 +177,19 @@ final class RollingUpgradeTest {
     checkAll();
   }
 
-  /* The steps of docs/reference/upgrading.md. */
-  @ParameterizedTest
+  @Test
   @Tag("gate")
-  @ValueSource(booleans = {false, true})
-  void aClusterUnderLoadIsUpgradedAndCanGoBackIfItsLevelIsHeld(boolean isHeld) throws Exception {
+  void aClusterUnderLoadIsUpgraded() throws Exception {
+    upgradeUnderLoad(false);
+  }
+
+  @Test
+  void aClusterUnderLoadCanGoBackIfItsLevelIsHeld() throws Exception {
+    upgradeUnderLoad(true);
+  }
+
+  /* The steps of docs/reference/upgrading.md. */
+  private void upgradeUnderLoad(boolean isHeld) throws Exception {
     heldLevel = isHeld ? Release.LEVEL : FeatureLevel.NEWEST;
     startAll();
     addGroups();

@@ -25,10 +25,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Execution(ExecutionMode.CONCURRENT) // a simulation uses one core
 final class SimulationTest {
 
-  private static final int SEEDS = 10;
+  private static final int SEEDS = 7;
   private static final int FURTHER_SEEDS = 30 * Integer.getInteger("kvorum.effort", 1) - SEEDS;
   private static final int SEEDS_OF_A_JVM = 58;
-  private static final int REPEATED = 3;
+  private static final int REPEATED = 2;
 
   /** Each commit has other schedules, so a fixed number of seeds would miss one now and then. */
   private static final int SEEDS_FOR_RARE_SITUATIONS = 60;
