@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,9 +49,7 @@ final class BucketLease implements BackupStorage.Lock {
   private final String holder;
   private final Worker renewer;
 
-  private final ReentrantLock writing = new ReentrantLock();
-
-  // Guarded by writing.
+  // Guarded by this.
   private Optional<String> etag = Optional.empty(); // of the object as it was last seen
   private long renewals;
 
@@ -92,54 +89,44 @@ final class BucketLease implements BackupStorage.Lock {
   }
 
   /** Throws StoreLockedException if another writer holds the lease. May be repeated if it fails. */
-  void take() throws IOException {
-    writing.lock();
-    try {
-      Optional<Bucket.SmallObject> old = bucket.readSmall(key);
-      if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
-          .filter(lock -> !isHeldBy(formerHolders.getOrDefault(key, holder), lock))
-          .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
-          .isPresent()) {
-        throw inUse();
-      }
-      renewed = scheduler.hostTime();
-      answered = renewed;
-      etag = old.map(Bucket.SmallObject::etag);
-      mayHold = true;
-      if (!write(this::nextContent)) {
-        mayHold = false;
-        throw inUse();
-      }
-      answered = scheduler.hostTime();
-
-      held.add(this);
-      renewer.start();
-    } finally {
-      writing.unlock();
+  synchronized void take() throws IOException {
+    Optional<Bucket.SmallObject> old = bucket.readSmall(key);
+    if (old.filter(lock -> isHeldBy("held ", lock) && !isHeldBy(holder, lock))
+        .filter(lock -> !isHeldBy(formerHolders.getOrDefault(key, holder), lock))
+        .filter(lock -> lock.age().get().compareTo(TERM) <= 0)
+        .isPresent()) {
+      throw inUse();
     }
+    renewed = scheduler.hostTime();
+    answered = renewed;
+    etag = old.map(Bucket.SmallObject::etag);
+    mayHold = true;
+    if (!write(this::nextContent)) {
+      mayHold = false;
+      throw inUse();
+    }
+    answered = scheduler.hostTime();
+
+    held.add(this);
+    renewer.start();
   }
 
   /** Refuses a server that would let two writers hold this lease, or nobody renew it. */
-  void checkConditions() throws IOException {
-    writing.lock();
-    try {
-      if (!bucket.knowsEtagForm()) {
-        renew();
+  synchronized void checkConditions() throws IOException {
+    if (!bucket.knowsEtagForm()) {
+      renew();
+    }
+    check();
+    for (String wrong : new String[] {null, '"' + "0".repeat(32) + '"'}) {
+      Optional<String> written = bucket.put(key, nextContent(), wrong);
+      if (written.isPresent()) {
+        etag = written;
+        throw new InvalidArgumentException(
+            "the server of "
+                + directory
+                + " ignores If-Match or If-None-Match on a write, so it cannot prevent"
+                + " concurrent writers; use a server that supports conditional writes");
       }
-      check();
-      for (String wrong : new String[] {null, '"' + "0".repeat(32) + '"'}) {
-        Optional<String> written = bucket.put(key, nextContent(), wrong);
-        if (written.isPresent()) {
-          etag = written;
-          throw new InvalidArgumentException(
-              "the server of "
-                  + directory
-                  + " ignores If-Match or If-None-Match on a write, so it cannot prevent"
-                  + " concurrent writers; use a server that supports conditional writes");
-        }
-      }
-    } finally {
-      writing.unlock();
     }
   }
 
@@ -163,20 +150,15 @@ final class BucketLease implements BackupStorage.Lock {
     return written.isPresent();
   }
 
-  private void renew() throws IOException {
-    writing.lock();
-    try {
-      HostTime begin = scheduler.hostTime();
-      if (!isLost && !renewer.isStopping()) {
-        if (write(this::nextContent)) {
-          renewed = begin;
-          answered = scheduler.hostTime();
-        } else {
-          isLost = true;
-        }
+  private synchronized void renew() throws IOException {
+    HostTime begin = scheduler.hostTime();
+    if (!isLost && !renewer.isStopping()) {
+      if (write(this::nextContent)) {
+        renewed = begin;
+        answered = scheduler.hostTime();
+      } else {
+        isLost = true;
       }
-    } finally {
-      writing.unlock();
     }
   }
 
@@ -234,15 +216,13 @@ final class BucketLease implements BackupStorage.Lock {
   }
 
   /* The SDK sends nothing from an interrupted thread, and an interrupt ends its request. */
-  private void release() {
+  private synchronized void release() {
     boolean wasInterrupted = Thread.interrupted();
-    writing.lock();
     try {
       for (int i = 0; i < RELEASE_ATTEMPTS && !tryRelease() && Thread.interrupted(); i++) {
         wasInterrupted = true;
       }
     } finally {
-      writing.unlock();
       if (wasInterrupted) {
         Thread.currentThread().interrupt();
       }

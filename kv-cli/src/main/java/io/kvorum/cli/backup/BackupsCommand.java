@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.data.Times;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
@@ -62,15 +61,11 @@ public final class BackupsCommand {
               description = "the id in the refused cluster's message")
           UUID history,
       @Mixin BucketOptions bucket) {
-    return bucket.in(folder, path -> assign(path, history));
+    return bucket.in(folder, path -> InvalidInputException.ifRefused(() -> assign(path, history)));
   }
 
   private int assign(Path folder, UUID history) {
-    try {
-      BackupFolder.assign(folder, history);
-    } catch (InvalidArgumentException e) {
-      throw new InvalidInputException(String.valueOf(e.getMessage()));
-    }
+    BackupFolder.assign(folder, history);
     Terminal.of(spec).print(folder + " now accepts the backups of history " + history);
     return 0;
   }
@@ -103,13 +98,10 @@ public final class BackupsCommand {
 
   private int prune(Path folder, int keep, Duration age) {
     Terminal terminal = Terminal.of(spec);
-    try {
-      List<Path> deleted = BackupFolder.prune(folder, keep, age);
-      deleted.forEach(backup -> terminal.print("deleted " + backup));
-      terminal.print(deleted.size() + " deleted, " + BackupFolder.list(folder).size() + " kept");
-      return 0;
-    } catch (InvalidArgumentException e) {
-      throw new InvalidInputException(String.valueOf(e.getMessage()));
-    }
+    List<Path> deleted =
+        InvalidInputException.ifRefused(() -> BackupFolder.prune(folder, keep, age));
+    deleted.forEach(backup -> terminal.print("deleted " + backup));
+    terminal.print(deleted.size() + " deleted, " + BackupFolder.list(folder).size() + " kept");
+    return 0;
   }
 }

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
+import io.kvorum.cli.text.Progress;
 import io.kvorum.raft.internal.tools.StageMeter;
 import io.kvorum.s3.S3Folder;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,7 @@ public final class BucketOptions {
    * exit code.
    */
   public int in(String folder, ToIntFunction<Path> command) {
-    return StageMeter.observe(StageProgress::new, () -> run(folder, command));
+    return StageMeter.observe(Progress::new, () -> run(folder, command));
   }
 
   private int run(String folder, ToIntFunction<Path> command) {
@@ -74,7 +74,7 @@ public final class BucketOptions {
       }
       return command.applyAsInt(onDisk(folder));
     }
-    try (S3Folder bucket = open(folder)) {
+    try (S3Folder bucket = InvalidInputException.ifRefused(() -> open(folder))) {
       return command.applyAsInt(bucket.path());
     }
   }
@@ -101,33 +101,19 @@ public final class BucketOptions {
       throw new InvalidInputException(
           "--s3-access-key and --s3-secret-key-file must be given together");
     }
-    try {
-      S3Folder.Builder builder = S3Folder.builder(url);
-      if (endpoint != null) {
-        builder.endpoint(endpoint);
+    S3Folder.Builder builder = S3Folder.builder(url);
+    Optional.ofNullable(endpoint).ifPresent(builder::endpoint);
+    Optional.ofNullable(region).ifPresent(builder::region);
+    Optional.ofNullable(ca).ifPresent(builder::ca);
+    Optional.ofNullable(encryptionKey).ifPresent(builder::encryptionKey);
+    if (accessKey != null && secretKeyFile != null) {
+      try (InputStream in = Files.newInputStream(secretKeyFile)) {
+        builder.keys(accessKey, InputText.open(in, null).readAllAsString());
+      } catch (IOException e) {
+        // Without the name of the file: the key itself may have been typed there.
+        throw new InvalidInputException("the file given with --s3-secret-key-file cannot be read");
       }
-      if (region != null) {
-        builder.region(region);
-      }
-      if (ca != null) {
-        builder.ca(ca);
-      }
-      if (encryptionKey != null) {
-        builder.encryptionKey(encryptionKey);
-      }
-      if (accessKey != null && secretKeyFile != null) {
-        StringWriter secretKey = new StringWriter();
-        try (InputStream in = Files.newInputStream(secretKeyFile)) {
-          InputText.open(in, null).transferTo(secretKey);
-        }
-        builder.keys(accessKey, secretKey.toString());
-      }
-      return builder.open();
-    } catch (IOException e) {
-      // Without the name of the file: the key itself may have been typed there.
-      throw new InvalidInputException("the file given with --s3-secret-key-file cannot be read");
-    } catch (InvalidArgumentException e) {
-      throw new InvalidInputException(String.valueOf(e.getMessage()));
     }
+    return builder.open();
   }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
@@ -73,11 +72,7 @@ public final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try {
-      Terminal.of(spec).print(found());
-    } catch (InvalidArgumentException e) {
-      throw new InvalidInputException(String.valueOf(e.getMessage()));
-    }
+    Terminal.of(spec).print(InvalidInputException.ifRefused(this::found));
     return 0;
   }
 

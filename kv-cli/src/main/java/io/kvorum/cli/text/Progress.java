@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.text;
 
+import io.kvorum.raft.internal.tools.StageMeter;
 import java.util.List;
 import java.util.Timer;
 import java.util.TimerTask;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Shows on stderr how far a long command is: a bar on a terminal, elsewhere a line every ten
  * seconds. Thread-safe.
  */
-public final class Progress implements AutoCloseable {
+public final class Progress implements StageMeter, AutoCloseable {
 
   private static final int WIDTH = 78;
   private static final long LINE_MILLIS = 10_000;
@@ -77,6 +78,11 @@ public final class Progress implements AutoCloseable {
     if (bar != null) {
       bar.stepTo(count);
     }
+  }
+
+  @Override
+  public synchronized void advance(long units) {
+    reached(done + units);
   }
 
   @Override

@@ -67,11 +67,7 @@ public final class BackupFolder {
     if (!holdsBackups(dir)) {
       throw new InvalidArgumentException("there is no backup in " + dir);
     }
-    try {
-      return Folders.despitePruning(dir, () -> new FolderCheck().run(dir), BackupReport::isSound);
-    } catch (IOException e) {
-      throw Folders.unreadable(dir, e);
-    }
+    return Folders.despitePruning(dir, () -> new FolderCheck().run(dir), BackupReport::isSound);
   }
 
   /**

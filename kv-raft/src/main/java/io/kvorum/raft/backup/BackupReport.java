@@ -10,23 +10,23 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The result of {@link BackupFolder#verify}. Immutable. */
-public final class BackupReport {
+/**
+ * The result of {@link BackupFolder#verify}. Immutable.
+ *
+ * @param results the result for each backup, and for each folder or file with a problem
+ * @param spans the spans of time that can be restored in spite of any damage, the oldest first. For
+ *     a sharded store a span consists of restore points that lie at most two minutes apart
+ * @param warnings the data that was left out when the backups were taken, or that the newest state
+ *     lacks
+ */
+public record BackupReport(
+    Map<Path, StoreCheck.Report> results, List<Span> spans, List<String> warnings) {
 
-  private final Map<Path, StoreCheck.Report> results;
-  private final List<Span> spans;
-  private final List<String> warnings;
-
-  /**
-   * Only Kvorum makes reports.
-   *
-   * @hidden
-   */
-  public BackupReport(
-      Map<Path, StoreCheck.Report> results, List<Span> spans, List<String> warnings) {
-    this.results = Collections.unmodifiableMap(new LinkedHashMap<>(results));
-    this.spans = List.copyOf(spans);
-    this.warnings = List.copyOf(warnings);
+  /** Copies the collections. */
+  public BackupReport {
+    results = Collections.unmodifiableMap(new LinkedHashMap<>(results));
+    spans = List.copyOf(spans);
+    warnings = List.copyOf(warnings);
   }
 
   /**
@@ -42,26 +42,6 @@ public final class BackupReport {
    */
   public List<String> problems() {
     return results.values().stream().flatMap(result -> result.problems().stream()).toList();
-  }
-
-  /** Returns the result for each backup, and for each folder or file with a problem. */
-  public Map<Path, StoreCheck.Report> results() {
-    return results;
-  }
-
-  /**
-   * Returns the spans of time that can be restored in spite of any damage, the oldest first. For a
-   * sharded store a span consists of restore points that lie at most two minutes apart.
-   */
-  public List<Span> spans() {
-    return spans;
-  }
-
-  /**
-   * Returns the data that was left out when the backups were taken, or that the newest state lacks.
-   */
-  public List<String> warnings() {
-    return warnings;
   }
 
   /** A span of commit timestamps, both ends included. */

@@ -105,6 +105,7 @@ public final class BackupKeeper extends ClusterBackup {
   private final @Nullable Pruning retention;
   private final Scheduler scheduler;
   private final Worker worker;
+  private final Worker pruning; // verifying the oldest backup that stays may take hours
   private final Progress rounds;
   private final Progress prunes;
 
@@ -117,7 +118,6 @@ public final class BackupKeeper extends ClusterBackup {
   private volatile long listNanos;
   private @Nullable Path oldestManifest; // of the worker's thread
   private long oldestNanos; // likewise
-  private volatile @Nullable Worker pruning; // the newest
 
   // Confined to the worker.
   private BackupStorage.@Nullable Lock lock;
@@ -168,6 +168,7 @@ public final class BackupKeeper extends ClusterBackup {
     this.candidateNanos = scheduler.nanos();
     this.bridgeEnd = scheduler.passed();
     this.worker = scheduler.worker("kvorum-" + node + "-backup-keeper", this::run);
+    this.pruning = scheduler.worker("kvorum-" + node + "-backup-pruning", this::prune);
   }
 
   /**
@@ -525,23 +526,17 @@ public final class BackupKeeper extends ClusterBackup {
     return Files.notExists(oldestManifest);
   }
 
-  /* In a thread of its own: verifying the oldest backup that stays may take hours. */
   private void pruneIfDue() {
-    Pruning limits = retention;
-    if (limits != null && hasPruningEnded(0) && scheduler.nanos() - pruneNanos >= 0) {
+    if (retention != null
+        && pruning.awaitEnd(0, TimeUnit.SECONDS)
+        && scheduler.nanos() - pruneNanos >= 0) {
       pruneNanos = scheduler.nanos() + Math.min(PRUNE_NANOS, TimeUnit.NANOSECONDS.convert(every));
-      Worker next = scheduler.worker("kvorum-" + node + "-backup-pruning", () -> prune(limits));
-      next.start();
-      pruning = next;
+      pruning.start();
     }
   }
 
-  private boolean hasPruningEnded(long waitSeconds) {
-    Worker newest = pruning;
-    return newest == null || newest.awaitEnd(waitSeconds, TimeUnit.SECONDS);
-  }
-
-  private void prune(Pruning limits) {
+  private void prune() {
+    Pruning limits = Objects.requireNonNull(retention);
     try {
       if (prunes.failure().isPresent() || limits.isDue(folder, scheduler)) {
         limits
@@ -585,7 +580,7 @@ public final class BackupKeeper extends ClusterBackup {
     StackReserve.checkStep();
     worker.stop();
     var _ = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
-    if (!hasPruningEnded(CLOSE_SECONDS)) {
+    if (!pruning.awaitEnd(CLOSE_SECONDS, TimeUnit.SECONDS)) {
       LOG.warn(
           "{}: the node is closing before it has finished pruning the old backups in {};"
               + " the remaining backups are not affected",

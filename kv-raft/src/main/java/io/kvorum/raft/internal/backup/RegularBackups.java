@@ -7,11 +7,14 @@ import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.format.Stage;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +41,7 @@ final class RegularBackups {
   private volatile boolean hasBackup;
   private volatile long failedNanos;
   private volatile int failures; // one writer at a time
-  private volatile boolean isBrokenOff;
-
-  // Confined to the thread that begins the backups.
-  private @Nullable Thread writer;
+  private volatile @Nullable Worker writer; // the newest
 
   RegularBackups(
       String replica,
@@ -98,14 +98,15 @@ final class RegularBackups {
 
   /** Begins a backup if one is due and none is in progress. */
   void follow() {
-    boolean isWriting = writer != null && writer.isAlive();
+    Worker last = writer;
+    boolean isWriting = last != null && !last.awaitEnd(0, TimeUnit.SECONDS);
     boolean rests =
         progress.failure().isPresent() && scheduler.nanos() - failedNanos < pause().toNanos();
     if (isDue() && !isWriting && !rests) {
-      Thread next =
-          scheduler.thread("kvorum-" + replica + "-backup-all", Stage.observed(this::write));
-      next.start();
+      Worker next =
+          scheduler.worker("kvorum-" + replica + "-backup-all", Stage.observed(this::write));
       writer = next;
+      next.start();
     }
   }
 
@@ -129,20 +130,11 @@ final class RegularBackups {
 
   private boolean isCancelled() {
     progress.step();
-    return isBrokenOff || cancel.isCancelled();
+    return Objects.requireNonNull(writer).isStopping() || cancel.isCancelled();
   }
 
-  /** Cancels the backup in progress, and waits until the folder is free. */
+  /** Cancels the backup in progress, and waits with a bound until the folder is free. */
   void breakOff() {
-    Thread last = writer;
-    if (last != null) {
-      isBrokenOff = true;
-      try {
-        last.join();
-      } catch (InterruptedException e) {
-        throw new IllegalStateException("the backup thread was interrupted unexpectedly", e);
-      }
-      isBrokenOff = false;
-    }
+    Optional.ofNullable(writer).ifPresent(Worker::close);
   }
 }

@@ -39,27 +39,16 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /** Takes one full backup of every group of a cluster. One use, on one thread. */
-public final class SingleBackup {
+public record SingleBackup(
+    String node, ClusterGroups groups, Path folder, Cancellation cancel, Scheduler scheduler) {
 
   /** A keeper records a restore point at least every minute. */
   private static final Duration FOR_THE_KEEPER = Duration.ofMinutes(2);
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private final String node;
-  private final ClusterGroups groups;
-  private final Path folder;
-  private final Cancellation cancel;
-  private final Scheduler scheduler;
-
-  public SingleBackup(
-      String node, ClusterGroups groups, Path folder, Cancellation cancel, Scheduler scheduler) {
+  public SingleBackup {
     Preconditions.notNull(folder, "folder");
-    this.node = node;
-    this.groups = groups;
-    this.folder = folder;
-    this.cancel = cancel;
-    this.scheduler = scheduler;
   }
 
   /**

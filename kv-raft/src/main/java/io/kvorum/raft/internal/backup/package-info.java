@@ -102,8 +102,8 @@
  * is left. If there is a file {@code UNSHARDED}, {@code "kvorum-unsharded 1\n" [ timestamp "\n" ]
  * checksum "\n"}, only a restore point after its timestamp counts.
  *
- * <p>Pages are written in a bucket, from feature level 4 on. Each page, and {@code MOMENTS}, begins
- * with a restore point of the page before it. A repeated restore point counts once.
+ * <p>Each page, and {@code MOMENTS}, begins with a restore point of the page before it. A repeated
+ * restore point counts once.
  *
  * <p>A backup as a stream, from a release up to 0.11, is a snapshot stream, see {@code
  * io.kvorum.store.snapshot}. If the store refers to bytes of large values, they come first:

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +20,6 @@ import io.kvorum.raft.internal.backup.storage.NoteFile;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +34,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -144,24 +143,21 @@ class BackupFormatProperties {
     assertThatThrownBy(() -> file.read(LogRun::decode)).hasMessageContaining("does not know");
   }
 
-  /** No array can hold a file of that length. */
+  /** An idle store gives each of its single backups the same timestamp. */
   @Example
-  void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
-    RestorePoint moment = RestorePoint.alone(LogTime.ofMillis(1000));
-    RestorePoints.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
-    String line = Files.readAllLines(RestorePoints.file(folder)).get(1);
-    long whole = 3L << 30;
-    try (RandomAccessFile file = new RandomAccessFile(RestorePoints.file(folder).toFile(), "rw")) {
-      file.seek(whole - 1); // a hole, which takes no space
-      file.write(("\n" + "a line without an end ".repeat(500)).getBytes(UTF_8));
-
-      RestorePoints.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
-
-      file.seek(whole);
-      byte[] added = new byte[Math.toIntExact(file.length() - whole)];
-      file.readFully(added);
-      assertThat(new String(added, UTF_8)).isEqualTo(line + "\n");
+  void theFileOfMomentsStaysShortAndNoPageReplacesAnother() throws IOException {
+    List<RestorePoint> points =
+        LongStream.rangeClosed(1, 100).mapToObj(RestorePoint::alone).toList();
+    for (RestorePoint point : points) {
+      for (int times = point.ts() == 20 ? 70 : 1; times > 0; times--) {
+        RestorePoints.add(folder, point, new TreeSet<>(), Scheduler.SYSTEM);
+      }
     }
+
+    RestorePoints found = new RestorePoints(folder);
+    assertThat(found.damage()).isEmpty();
+    assertThat(found.all()).isEqualTo(points);
+    assertThat(Files.readAllLines(RestorePoints.file(folder))).hasSizeLessThan(40);
   }
 
   @Property(tries = 10)

@@ -28,12 +28,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads everything that a restore from a folder could read. One use. */
@@ -312,15 +314,9 @@ public final class FolderCheck {
   }
 
   private void problem(Path path, String problem) {
-    results.merge(
-        path,
-        new StoreCheck.Report(0, 0, List.of(problem)),
-        (old, added) ->
-            new StoreCheck.Report(
-                0,
-                0,
-                Stream.concat(old.problems().stream(), added.problems().stream())
-                    .distinct()
-                    .toList()));
+    Set<String> all = new LinkedHashSet<>();
+    Optional.ofNullable(results.get(path)).ifPresent(old -> all.addAll(old.problems()));
+    all.add(problem);
+    results.put(path, new StoreCheck.Report(0, 0, List.copyOf(all)));
   }
 }

@@ -62,22 +62,25 @@ public final class Folders {
   }
 
   /** Repeats a reading that has missed files while backups were pruned: that is no damage. */
-  public static <T> T despitePruning(Path folder, Reading<T> reading, Predicate<T> isSound)
-      throws IOException {
-    for (int repeats = 0; repeats < MOST_REPEATS; repeats++) {
-      Set<Path> before = listing(folder);
-      try {
-        T result = reading.run();
-        if (isSound.test(result) || listing(folder).containsAll(before)) {
-          return result;
-        }
-      } catch (IOException | StoreCorruptException e) {
-        if (listing(folder).containsAll(before)) {
-          throw e;
+  public static <T> T despitePruning(Path folder, Reading<T> reading, Predicate<T> isSound) {
+    try {
+      for (int repeats = 0; repeats < MOST_REPEATS; repeats++) {
+        Set<Path> before = listing(folder);
+        try {
+          T result = reading.run();
+          if (isSound.test(result) || listing(folder).containsAll(before)) {
+            return result;
+          }
+        } catch (IOException | StoreCorruptException e) {
+          if (listing(folder).containsAll(before)) {
+            throw e;
+          }
         }
       }
+      return reading.run();
+    } catch (IOException e) {
+      throw unreadable(folder, e);
     }
-    return reading.run();
   }
 
   static void checkFolder(Path folder) {

@@ -113,11 +113,15 @@ public record BackupManifest(
 
   /* The kv command of 0.2 notes no history, even if the group that it copies has one. */
   private static HistoryName storedHistory(Path backup) {
+    return withRecords(backup, records -> HistoryName.of(lineage(records)));
+  }
+
+  private static <T> T withRecords(Path backup, Function<StoredRecords, T> action) {
     return withDatabase(
         backup,
         database -> {
           try (StoredRecords records = StoredRecords.openDatabase(database)) {
-            return HistoryName.of(lineage(records));
+            return action.apply(records);
           } catch (KvException e) {
             throw damaged(backup, e);
           }
@@ -331,15 +335,9 @@ public record BackupManifest(
       }
       return found;
     }
-    return withDatabase(
-        path(),
-        database -> {
-          try (StoredRecords records = StoredRecords.openDatabase(database)) {
-            return BackupBlobs.wanted(records).stream()
-                .filter(blob -> !lostBlobs.contains(blob.sha256()))
-                .toList();
-          }
-        });
+    return withRecords(path(), BackupBlobs::wanted).stream()
+        .filter(blob -> !lostBlobs.contains(blob.sha256()))
+        .toList();
   }
 
   private List<Path> listedBlobs() throws IOException {

@@ -8,16 +8,11 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
 import io.kvorum.raft.internal.backup.storage.BackupStorage;
-import io.kvorum.raft.internal.backup.storage.DiskStorage;
-import io.kvorum.raft.internal.backup.storage.FileAppender;
 import io.kvorum.raft.internal.backup.storage.NoteFile;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -49,7 +44,6 @@ public final class RestorePoints {
   private static final int PAGE_LINES = 30;
   private static final String HEAD = "kvorum-moments 1\n";
   private static final String NO_GROUPS = "-";
-  private static final int STEP_BYTES = 4096;
   private static final Pattern LINE =
       Pattern.compile(
           "(?<content>[^/ ]+(/(?<apart>[^/ ]+)/(?<behind>[^/ ]+))?"
@@ -281,54 +275,23 @@ public final class RestorePoints {
       throws IOException {
     try (BackupStorage.Lock lock = BackupStorage.awaitLock(folder, ticker)) {
       boolean _ = isNewest(folder, point); // refuses a later format; a damaged note is replaced
-      if (BackupStorage.isBucket(folder)) {
-        addInBucket(folder, point);
-      } else {
-        append(folder, point);
-      }
+      addLine(folder, point);
       note(folder).write(List.of(point.ts() + " " + String.join(",", omitted)));
     }
   }
 
-  private static void append(Path folder, RestorePoint point) throws IOException {
-    long end = wholeBytes(file(folder));
-    try (FileAppender file = DiskStorage.append(file(folder), end)) {
-      file.add(ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(point)).getBytes(US_ASCII)));
-      file.sync();
-    }
-    BackupStorage.of(folder).sync(folder);
-  }
-
-  /* An object is replaced as a whole, so its older lines move to a page. */
-  private static void addInBucket(Path folder, RestorePoint point) throws IOException {
+  /* The file is replaced as a whole, so its older lines move to a page. */
+  private static void addLine(Path folder, RestorePoint point) throws IOException {
     BackupStorage storage = BackupStorage.of(folder);
     String found = NoteFile.text(file(folder)).orElse("");
     String text = found.contains("\n") ? found.substring(0, found.lastIndexOf('\n') + 1) : HEAD;
-    if (text.lines().count() > PAGE_LINES) {
-      Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", point.ts()));
+    Path page = pages(folder).resolve(String.format(Locale.ROOT, "%019d", point.ts()));
+    if (text.lines().count() > PAGE_LINES && !Files.exists(page)) { // timestamps may repeat
+      storage.create(pages(folder));
       storage.replace(page, text.getBytes(ISO_8859_1));
       text = HEAD + text.substring(text.lastIndexOf('\n', text.length() - 2) + 1);
     }
     storage.replace(file(folder), (text + line(point)).getBytes(ISO_8859_1));
-  }
-
-  /* Up to the end of the last line. The file grows by the minute, so it is read from its end. */
-  private static long wholeBytes(Path file) throws IOException {
-    if (!Files.exists(file)) {
-      return 0;
-    }
-    try (SeekableByteChannel channel = Files.newByteChannel(file)) {
-      InputStream in = Channels.newInputStream(channel);
-      for (long end = channel.size(); end > 0; end -= STEP_BYTES) {
-        long start = Math.max(0, end - STEP_BYTES);
-        channel.position(start);
-        int last = new String(in.readNBytes((int) (end - start)), ISO_8859_1).lastIndexOf('\n');
-        if (last >= 0) {
-          return start + last + 1;
-        }
-      }
-      return 0;
-    }
   }
 
   /**

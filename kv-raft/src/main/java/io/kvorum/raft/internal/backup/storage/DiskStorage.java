@@ -26,7 +26,8 @@ public final class DiskStorage implements BackupStorage {
   private static final long FILE_BYTES = 64L << 20;
 
   /** The folder's group may read these, as it may read the backups. A new folder is closed. */
-  private static final List<String> SUBFOLDERS = List.of("log", "keeper", "first", "groups");
+  private static final List<String> SUBFOLDERS =
+      List.of("log", "keeper", "first", "groups", "earlier-moments");
 
   @Override
   public Lock lock(Path directory) throws IOException {

@@ -192,11 +192,7 @@ public record Restore(CheckpointableStore store, LocalBlobs blobs, Path scratch)
   }
 
   private Commit fromFolder(Path folder, long upTo, End end) {
-    try {
-      return Folders.despitePruning(folder, () -> replay(folder, upTo, end), any -> true);
-    } catch (IOException e) {
-      throw Folders.unreadable(folder, e);
-    }
+    return Folders.despitePruning(folder, () -> replay(folder, upTo, end), any -> true);
   }
 
   private Commit replay(Path folder, long upTo, End end) throws IOException {
