@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
@@ -134,8 +135,11 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private @Nullable Watch watch;
   private @Nullable Question question;
   private Runnable release = () -> {}; // of the last load's timestamp, which the watch needs too
-  private MirrorThreads threads;
-  private boolean isClosed;
+  private volatile MirrorThreads threads;
+  private volatile boolean isClosed;
+
+  /* Completes at the next change. Waiters take no lock: they may be virtual threads. */
+  private volatile CompletableFuture<Boolean> news = new CompletableFuture<>();
 
   /**
    * What was the newest timestamp, and when.
@@ -242,41 +246,39 @@ public final class KvMirror<K, V> implements AutoCloseable {
     Preconditions.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
     long nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(NUDGE_MILLIS);
-    synchronized (mutex) {
-      while (timestamp < commitTs || failure != null) {
-        entries.checkWhole();
-        if (timestamp < 0) {
-          checkReadable(); // a mirror that has never followed is refused at once
-        }
-        long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-        if (isClosed) {
-          checkReadable();
-          throw new UnavailableException("the mirror was closed before it had caught up", trouble);
-        } else if (StoreInternals.of(map.kv()).isClosedForGood()) {
-          checkReadable();
-          throw new UnavailableException("the node or client of the mirror is closed", trouble);
-        } else if (left <= 0) {
-          checkReadable();
-          throw new UnavailableException(
-              timestamp < 0
-                  ? "the mirror is not ready: the map could not be read within " + timeout
-                  : "the mirror did not catch up: it had only reached timestamp "
-                      + timestamp
-                      + " after "
-                      + timeout,
-              trouble);
-        }
-        if (System.nanoTime() - nudgeAt >= 0 && timestamp >= 0 && timestamp < commitTs) {
-          nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FAILED_PAUSE_MILLIS);
-          threads.reach(range(), commitTs);
-        }
-        try {
-          long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(left, NUDGE_MILLIS));
-          Blocking.during(() -> TimeUnit.NANOSECONDS.timedWait(mutex, nanos));
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          throw new UnavailableException("interrupted while waiting for a mirror", e);
-        }
+    for (var seen = news; timestamp < commitTs || failure != null; seen = news) {
+      entries.checkWhole();
+      if (timestamp < 0) {
+        checkReadable(); // a mirror that has never followed is refused at once
+      }
+      long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
+      if (isClosed) {
+        checkReadable();
+        throw new UnavailableException("the mirror was closed before it had caught up", trouble);
+      } else if (StoreInternals.of(map.kv()).isClosedForGood()) {
+        checkReadable();
+        throw new UnavailableException("the node or client of the mirror is closed", trouble);
+      } else if (left <= 0) {
+        checkReadable();
+        throw new UnavailableException(
+            timestamp < 0
+                ? "the mirror is not ready: the map could not be read within " + timeout
+                : "the mirror did not catch up: it had only reached timestamp "
+                    + timestamp
+                    + " after "
+                    + timeout,
+            trouble);
+      }
+      if (System.nanoTime() - nudgeAt >= 0 && timestamp >= 0 && timestamp < commitTs) {
+        nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FAILED_PAUSE_MILLIS);
+        threads.reach(range(), commitTs);
+      }
+      try {
+        long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(left, NUDGE_MILLIS));
+        boolean _ = Blocking.isDoneWithin(seen, nanos);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new UnavailableException("interrupted while waiting for a mirror", e);
       }
     }
   }
@@ -309,7 +311,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
       question = null;
       release.run();
     }
-    mutex.notifyAll();
+    announce();
+  }
+
+  /* Holds the lock. */
+  private void announce() {
+    CompletableFuture<Boolean> awaited = news;
+    news = new CompletableFuture<>();
+    awaited.complete(true);
   }
 
   // ---- changes -------------------------------------------------------------------------------
@@ -400,7 +409,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       isClosed = true;
       threads.leave(this);
       cancelWatch();
-      mutex.notifyAll();
+      announce();
     }
   }
 
@@ -631,7 +640,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
         } else {
           followAfter(pause);
         }
-        mutex.notifyAll();
+        announce();
       }
     }
 

@@ -4,6 +4,7 @@ package io.kvorum.api.lock;
 import io.kvorum.api.Change;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.lock.LeaseLog;
 import io.kvorum.api.internal.lock.LockKeys;
 import io.kvorum.api.internal.lock.LockKeys.Seat;
@@ -27,11 +28,12 @@ final class Handovers {
   /** Guarded by itself. */
   private static final Map<LeaseLog, Handovers> SHARED = new WeakHashMap<>();
 
+  private final ShortLock mutex = new ShortLock();
   private final Map<UUID, Consumer<StepResult>> claims = new ConcurrentHashMap<>();
 
   private final Map<UUID, Unattached> unattached = new ConcurrentHashMap<>();
 
-  // guarded by this
+  // guarded by mutex
   private @Nullable Watch watch;
 
   private record Unattached(String lock, Runnable freed) {}
@@ -64,7 +66,7 @@ final class Handovers {
   void follow(ReplicatedKv kv, long afterTs) {
     Watch opened;
     Watch earlier;
-    synchronized (this) {
+    try (var _ = mutex.hold()) {
       earlier = watch;
       if (earlier != null && earlier.afterTs <= afterTs) {
         return;
@@ -85,7 +87,7 @@ final class Handovers {
   /** Ends the watch if no claim waits. */
   void rest() {
     Watch idle = null;
-    synchronized (this) {
+    try (var _ = mutex.hold()) {
       if (claims.isEmpty()) {
         idle = watch;
         watch = null;
@@ -96,9 +98,11 @@ final class Handovers {
     }
   }
 
-  private synchronized void ended(Watch ended) {
-    if (watch == ended) {
-      watch = null;
+  private void ended(Watch ended) {
+    try (var _ = mutex.hold()) {
+      if (watch == ended) {
+        watch = null;
+      }
     }
   }
 

@@ -10,6 +10,7 @@ import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.api.internal.lock.LockKeys.Seat;
 import io.kvorum.api.internal.lock.LockKeys.SeatKey;
@@ -55,11 +56,12 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   private static final Backoff POLLS = Backoff.ofMillis(1, 100);
 
+  private final ShortLock mutex = new ShortLock();
   private final Claim claim;
   private final SeatKey seat;
   private final long token;
 
-  // guarded by this
+  // guarded by mutex
   private final List<Runnable> listeners = new ArrayList<>();
   private Validity validity;
   private State state = State.HELD;
@@ -103,32 +105,36 @@ public final class HeldLock implements Guard, AutoCloseable {
         claim.renewer.renewIfDue();
         TimeUnit.NANOSECONDS.sleep(POLLS.nanos(polls)); // the validity does not know its locks
       }
-      synchronized (this) {
+      try (var _ = mutex.hold()) {
         return state == State.HELD;
       }
     });
   }
 
-  private synchronized boolean isInDoubt() {
-    return mayBeHeld() && inDoubtSince != null;
+  private boolean isInDoubt() {
+    try (var _ = mutex.hold()) {
+      return mayBeHeld() && inDoubtSince != null;
+    }
   }
 
   /** As {@link #isHeld}, but true while in doubt. Never waits. */
-  synchronized boolean mayBeHeld() {
-    if (validity.lasts()) {
-      inDoubtSince = null;
-    } else if (state == State.HELD) {
-      HostTime now = claim.renewer.now();
-      if (inDoubtSince == null) {
-        inDoubtSince = now;
+  boolean mayBeHeld() {
+    try (var _ = mutex.hold()) {
+      if (validity.lasts()) {
+        inDoubtSince = null;
+      } else if (state == State.HELD) {
+        HostTime now = claim.renewer.now();
+        if (inDoubtSince == null) {
+          inDoubtSince = now;
+        }
+        if (validity.hasEnded()
+            || claim.renewer.hasStopped()
+            || now.minNanosSince(inDoubtSince) >= MAX_DOUBT_NANOS) {
+          state = State.OVERDUE;
+        }
       }
-      if (validity.hasEnded()
-          || claim.renewer.hasStopped()
-          || now.minNanosSince(inDoubtSince) >= MAX_DOUBT_NANOS) {
-        state = State.OVERDUE;
-      }
+      return state == State.HELD;
     }
-    return state == State.HELD;
   }
 
   /**
@@ -139,7 +145,7 @@ public final class HeldLock implements Guard, AutoCloseable {
   public void onLost(Runnable listener) {
     StackReserve.check();
     Preconditions.notNull(listener, "listener");
-    synchronized (this) {
+    try (var _ = mutex.hold()) {
       if (state == State.RELEASED) {
         return;
       } else if (state != State.LOST) {
@@ -177,7 +183,7 @@ public final class HeldLock implements Guard, AutoCloseable {
   @Override
   public void close() {
     StackReserve.check();
-    synchronized (this) {
+    try (var _ = mutex.hold()) {
       if (state == State.LOST || state == State.RELEASED) {
         return;
       }
@@ -192,21 +198,25 @@ public final class HeldLock implements Guard, AutoCloseable {
   }
 
   /** From now on these renewals keep the lock. A renewal that comes too late does not revive it. */
-  synchronized void validFor(Validity renewals) {
-    if (mayBeHeld()) {
-      validity = renewals;
+  void validFor(Validity renewals) {
+    try (var _ = mutex.hold()) {
+      if (mayBeHeld()) {
+        validity = renewals;
+      }
     }
   }
 
   /** No further renewal keeps the lock, until {@link #validFor}. */
-  synchronized void freeze() {
-    validity = validity.frozen();
+  void freeze() {
+    try (var _ = mutex.hold()) {
+      validity = validity.frozen();
+    }
   }
 
   /** Calls the listeners; returns false if the lock was already lost or released. */
   boolean lose() {
     List<Runnable> told;
-    synchronized (this) {
+    try (var _ = mutex.hold()) {
       if (state == State.LOST || state == State.RELEASED) {
         return false;
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.checkpoint;
 
+import io.kvorum.api.internal.call.ShortLock;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,9 +21,9 @@ final class HeldCheckpoints {
 
   private final BooleanSupplier room;
   private final Runnable onLetGo;
-  private final Object mutex = new Object();
+  private final ShortLock lock = new ShortLock();
 
-  // Guarded by mutex.
+  // Guarded by lock.
   private final List<HeldCheckpoint> held = new ArrayList<>();
   private boolean full; // it was said
 
@@ -36,34 +37,34 @@ final class HeldCheckpoints {
   }
 
   void add(HeldCheckpoint one) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       held.add(one);
     }
     checkRoom();
   }
 
   void remove(HeldCheckpoint one) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       held.remove(one);
     }
   }
 
   boolean contains(HeldCheckpoint one) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return held.contains(one);
     }
   }
 
   /** Whether a checkpoint is being copied. */
   boolean isBeingCopied(Path checkpoint) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return held.stream().anyMatch(each -> each.isBeingCopied() && each.dir().equals(checkpoint));
     }
   }
 
   /** The first entry of the log that has to stay; the highest number if none has. */
   long firstKept() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return held.stream().mapToLong(HeldCheckpoint::firstKept).min().orElse(Long.MAX_VALUE);
     }
   }
@@ -71,7 +72,7 @@ final class HeldCheckpoints {
   /** Releases all holds when the disk has no room for them. */
   void checkRoom() {
     boolean roomy = room.getAsBoolean();
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       if (roomy) {
         full = false;
         return;

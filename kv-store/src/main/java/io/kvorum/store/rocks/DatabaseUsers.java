@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.StackReserve;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +37,7 @@ final class DatabaseUsers {
   /** Becomes a user. */
   void enter() {
     StackReserve.checkStep();
-    lock.readLock().lock();
+    Blocking.lock(lock.readLock());
     if (closed) {
       lock.readLock().unlock();
       throw closedException();
@@ -65,7 +66,7 @@ final class DatabaseUsers {
    * the caller checks its object before touching it.
    */
   void reenter() {
-    lock.readLock().lock();
+    Blocking.lock(lock.readLock());
   }
 
   /** Stops being a user. */
@@ -89,7 +90,7 @@ final class DatabaseUsers {
   /** Releases one object early; does nothing if it was released already. */
   void release(Pinned thing) {
     StackReserve.checkRelease();
-    lock.readLock().lock();
+    Blocking.lock(lock.readLock());
     try {
       if (pinned.remove(thing)) {
         thing.release();

@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,8 @@ public final class Blocking {
   }
 
   private static final long CLOSE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final long LOCK_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private Blocking() {}
 
@@ -122,6 +125,24 @@ public final class Blocking {
       }
     }
     return wait.await(0);
+  }
+
+  /**
+   * Takes a lock that callers share with a node's threads, and that is held too long for a {@link
+   * ShortLock}. A virtual thread polls, so that no thread queues behind it.
+   */
+  public static void lock(Lock lock) {
+    if (!Thread.currentThread().isVirtual()) {
+      lock.lock();
+      return;
+    }
+    boolean _ =
+        despiteInterrupts(() -> {
+          while (!lock.tryLock(0, TimeUnit.NANOSECONDS)) { // this form yields to waiting writers
+            TimeUnit.NANOSECONDS.sleep(LOCK_POLL_NANOS);
+          }
+          return true;
+        });
   }
 
   /** Sleeps for the given time, or {@linkplain #unlessClosed until the close}. */

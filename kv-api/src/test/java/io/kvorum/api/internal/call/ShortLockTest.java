@@ -5,10 +5,12 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,6 +62,37 @@ final class ShortLockTest {
     } finally {
       isOver.set(true);
     }
+  }
+
+  @Test
+  void readersGoOnAfterALongWriterWhileAllCarriersAreBusy() throws InterruptedException {
+    ReentrantReadWriteLock shared = new ReentrantReadWriteLock();
+    Runnable read =
+        () -> {
+          Blocking.lock(shared.readLock());
+          shared.readLock().unlock();
+        };
+    AtomicBoolean isOver = new AtomicBoolean();
+    shared.writeLock().lock();
+    Thread virtual = Thread.startVirtualThread(read);
+    try {
+      while (!Set.of(Thread.State.WAITING, Thread.State.TIMED_WAITING)
+          .contains(virtual.getState())) {
+        Thread.onSpinWait();
+      }
+      occupyCarriersUntil(isOver);
+      Thread platform = Thread.ofPlatform().start(read);
+      while (!shared.hasQueuedThread(platform)) {
+        Thread.onSpinWait();
+      }
+      assertThat(shared.hasQueuedThread(virtual)).isFalse();
+      shared.writeLock().unlock();
+
+      assertThat(Blocking.join(platform, SECONDS.toNanos(30))).isTrue();
+    } finally {
+      isOver.set(true);
+    }
+    assertThat(Blocking.join(virtual, SECONDS.toNanos(30))).isTrue();
   }
 
   /* A holder can lose its carrier where no code shows it, as at a monitor of the JDK. */

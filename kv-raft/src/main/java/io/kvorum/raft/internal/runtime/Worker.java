@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.ShortLock;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -18,12 +19,13 @@ public final class Worker implements AutoCloseable {
 
   private static final long CLOSE_SECONDS = 30;
 
+  private final ShortLock lock = new ShortLock();
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final Runnable task;
   private final Executor threads;
   private final Scheduler scheduler;
 
-  // Guarded by this.
+  // Guarded by lock.
   private CountDownLatch ended = new CountDownLatch(0);
   private @Nullable Thread runner;
   private boolean isDue;
@@ -36,27 +38,31 @@ public final class Worker implements AutoCloseable {
   }
 
   /** Has the task run soon; during a run, once more after it. Does nothing after {@link #stop}. */
-  public synchronized void start() {
-    if (isStopping()) {
-      return;
-    }
-    isDue = true;
-    if (ended.getCount() == 0) {
-      try {
-        threads.execute(this::run);
-        ended = new CountDownLatch(1);
-      } catch (RejectedExecutionException e) {
-        stop(); // the node has closed
+  public void start() {
+    try (var _ = lock.hold()) {
+      if (isStopping()) {
+        return;
+      }
+      isDue = true;
+      if (ended.getCount() == 0) {
+        try {
+          threads.execute(this::run);
+          ended = new CountDownLatch(1);
+        } catch (RejectedExecutionException e) {
+          stop(); // the node has closed
+        }
       }
     }
   }
 
   /** Calls {@link #start} once the time has passed, in the place of an earlier such call. */
-  public synchronized void startAfter(long nanos) {
-    if (alarm != null) {
-      alarm.cancel(false);
+  public void startAfter(long nanos) {
+    try (var _ = lock.hold()) {
+      if (alarm != null) {
+        alarm.cancel(false);
+      }
+      alarm = isStopping() ? null : scheduler.after(nanos, this::start);
     }
-    alarm = isStopping() ? null : scheduler.after(nanos, this::start);
   }
 
   private void run() {
@@ -74,20 +80,24 @@ public final class Worker implements AutoCloseable {
     }
   }
 
-  private synchronized boolean beginsRun() {
-    var _ = Thread.interrupted(); // that was meant for the last run
-    boolean begins = isDue;
-    isDue = false;
-    runner = begins ? Thread.currentThread() : null;
-    if (!begins) {
-      ended.countDown();
+  private boolean beginsRun() {
+    try (var _ = lock.hold()) {
+      var _ = Thread.interrupted(); // that was meant for the last run
+      boolean begins = isDue;
+      isDue = false;
+      runner = begins ? Thread.currentThread() : null;
+      if (!begins) {
+        ended.countDown();
+      }
+      return begins;
     }
-    return begins;
   }
 
   /** Whether the calling thread runs the task. */
-  public synchronized boolean isOwn() {
-    return runner == Thread.currentThread();
+  public boolean isOwn() {
+    try (var _ = lock.hold()) {
+      return runner == Thread.currentThread();
+    }
   }
 
   /** Pauses the task for the given time, or until it is asked to stop. */
@@ -105,15 +115,19 @@ public final class Worker implements AutoCloseable {
   }
 
   /** Asks the task to stop, and does not wait for it. A run that is due already still begins. */
-  public synchronized void stop() {
-    stopping.countDown();
+  public void stop() {
+    try (var _ = lock.hold()) {
+      stopping.countDown();
+    }
   }
 
   /** Like {@link #stop}, and interrupts the run; only for a task that uses no file channel. */
-  public synchronized void breakOff() {
-    stop();
-    if (runner != null) {
-      runner.interrupt();
+  public void breakOff() {
+    try (var _ = lock.hold()) {
+      stop();
+      if (runner != null) {
+        runner.interrupt();
+      }
     }
   }
 
@@ -123,7 +137,7 @@ public final class Worker implements AutoCloseable {
    */
   public boolean awaitEnd(long time, TimeUnit unit) {
     CountDownLatch end;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       end = ended;
     }
     long limit = scheduler.nanos() + unit.toNanos(time);

@@ -16,8 +16,9 @@
  *       that all groups share, and work that may block runs in a {@code Worker}. The workers of a
  *       node share one thread, and get more while one of them holds the others up.
  *   <li>No thread of a node waits for a caller's virtual thread, which may lack a carrier. State
- *       that callers share with the node has a {@code ShortLock}. Work that takes a monitor of
- *       Ratis or gRPC leaves a virtual thread through {@code Scheduler.offCarrier}.
+ *       that callers share with the node has a {@code ShortLock}, or a lock that is taken with
+ *       {@code Blocking.lock}. A monitor is left to the state of one call. Work that takes a
+ *       monitor of Ratis or gRPC leaves a virtual thread through {@code Scheduler.offCarrier}.
  *   <li>The modules below kv-raft work without a node, so they keep a closed list of threads and
  *       clocks, such as the thread that applies a backlog. {@code RuntimeRules} names each class.
  * </ul>

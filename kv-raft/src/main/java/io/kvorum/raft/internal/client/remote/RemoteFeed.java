@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.internal.call.Backoff;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.raft.internal.group.read.ThresholdWaiters;
 import io.kvorum.raft.internal.group.watch.ChangeWait;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
@@ -66,12 +67,13 @@ final class RemoteFeed {
 
   private static final long NEVER = Long.MAX_VALUE;
 
+  private final ShortLock lock = new ShortLock();
   private final Failover members;
   private final LeaderCache leaderCache;
   private final Scheduler scheduler;
   private final AtomicInteger steps = new AtomicInteger();
 
-  // guarded by this
+  // guarded by lock
   private final Map<Long, Watch> watches = new LinkedHashMap<>();
   private final Set<Watch> unsent = new LinkedHashSet<>();
   private final Set<DueProgress> dueProgress = new LinkedHashSet<>();
@@ -130,7 +132,7 @@ final class RemoteFeed {
     }
 
     long quietTo() {
-      synchronized (RemoteFeed.this) {
+      try (var _ = lock.hold()) {
         return session != null && addedBy != 0 && addedBy <= session.answered
             ? Math.max(afterTs, session.quietTo)
             : afterTs;
@@ -152,15 +154,17 @@ final class RemoteFeed {
   }
 
   /** Whether a member filters for this process. */
-  synchronized boolean isOpen() {
-    return session != null && session.sent > session.answered;
+  boolean isOpen() {
+    try (var _ = lock.hold()) {
+      return session != null && session.sent > session.answered;
+    }
   }
 
   /** Completes once a member has reached a timestamp. */
   CompletableFuture<Long> awaitTimestamp(long ts) {
     CompletableFuture<Long> end;
     long known = members.reached();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       end = known >= ts ? CompletableFuture.completedFuture(known) : reached.await(ts);
     }
     step();
@@ -196,7 +200,7 @@ final class RemoteFeed {
   private void await(DueProgress due, long intervalNanos) {
     long age;
     boolean isKnown;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       age = scheduler.nanos() - answeredNanos;
       isKnown = age < FRESH_NANOS && due.isKnown();
       if (!isKnown && !due.known().isDone()) {
@@ -211,7 +215,7 @@ final class RemoteFeed {
   }
 
   private void askFor(DueProgress due) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (dueProgress.contains(due)) {
         progressTs = Math.min(progressTs, due.beyondTs() + 1);
       }
@@ -219,35 +223,43 @@ final class RemoteFeed {
     step();
   }
 
-  private synchronized void forget(DueProgress due) {
-    dueProgress.remove(due);
+  private void forget(DueProgress due) {
+    try (var _ = lock.hold()) {
+      dueProgress.remove(due);
+    }
   }
 
   /* The watches that an answer leaves waiting have the next poll end at a commit. */
-  private synchronized List<DueProgress> takeProgress() {
-    List<DueProgress> known = dueProgress.stream().filter(DueProgress::isKnown).toList();
-    known.forEach(dueProgress::remove);
-    progressTs = dueProgress.stream().mapToLong(due -> due.beyondTs() + 1).min().orElse(NEVER);
-    answeredNanos = scheduler.nanos();
-    return known;
+  private List<DueProgress> takeProgress() {
+    try (var _ = lock.hold()) {
+      List<DueProgress> known = dueProgress.stream().filter(DueProgress::isKnown).toList();
+      known.forEach(dueProgress::remove);
+      progressTs = dueProgress.stream().mapToLong(due -> due.beyondTs() + 1).min().orElse(NEVER);
+      answeredNanos = scheduler.nanos();
+      return known;
+    }
   }
 
   /* Null if no member is to filter. */
-  private synchronized @Nullable Watch add(KeyRange range, long afterTs) {
-    if (closed != null || isDeclined) {
-      return null;
+  private @Nullable Watch add(KeyRange range, long afterTs) {
+    try (var _ = lock.hold()) {
+      if (closed != null || isDeclined) {
+        return null;
+      }
+      Watch watch = new Watch(range, afterTs);
+      watches.put(watch.id, watch);
+      unsent.add(watch);
+      return watch;
     }
-    Watch watch = new Watch(range, afterTs);
-    watches.put(watch.id, watch);
-    unsent.add(watch);
-    return watch;
   }
 
   /* The next poll tells the member. */
-  private synchronized void remove(Watch watch) {
-    if (watches.remove(watch.id) != null && !unsent.remove(watch) && session != null) {
-      session.removed.add(watch.id);
-      watch.leaveSession(watch.quietTo());
+  private void remove(Watch watch) {
+    try (var _ = lock.hold()) {
+      if (watches.remove(watch.id) != null && !unsent.remove(watch) && session != null) {
+        session.removed.add(watch.id);
+        watch.leaveSession(watch.quietTo());
+      }
     }
   }
 
@@ -260,30 +272,32 @@ final class RemoteFeed {
     }
   }
 
-  private synchronized Runnable nextCall() {
-    Session now = session;
-    boolean isAwaited = reached.isAwaited();
-    boolean isNeeded = isAwaited || !watches.isEmpty();
-    if (closed != null || isSearching) {
-      return () -> {};
-    } else if (now == null) {
-      isSearching = isNeeded;
-      newsSeen = scheduler.leaderSignal().count();
-      isDeclined &= scheduler.nanos() - declinedNanos < DECLINED_NANOS;
-      boolean opens = !isDeclined;
-      long ts = reached.value() + 1;
-      return isNeeded ? () -> search(opens, ts) : () -> {};
+  private Runnable nextCall() {
+    try (var _ = lock.hold()) {
+      Session now = session;
+      boolean isAwaited = reached.isAwaited();
+      boolean isNeeded = isAwaited || !watches.isEmpty();
+      if (closed != null || isSearching) {
+        return () -> {};
+      } else if (now == null) {
+        isSearching = isNeeded;
+        newsSeen = scheduler.leaderSignal().count();
+        isDeclined &= scheduler.nanos() - declinedNanos < DECLINED_NANOS;
+        boolean opens = !isDeclined;
+        long ts = reached.value() + 1;
+        return isNeeded ? () -> search(opens, ts) : () -> {};
+      }
+      long underWay = now.sent - now.answered;
+      long timeTs = isAwaited ? reached.value() + 1 : NEVER;
+      long untilTs = Math.min(timeTs, progressTs);
+      boolean isDue =
+          underWay == 0
+              ? isNeeded || !now.removed.isEmpty()
+              : underWay < MAX_POLLS && (!unsent.isEmpty() || untilTs < now.untilTs);
+      // A poll that has waited for a while may bring the progress itself, once this one ends it.
+      boolean endsOldPoll = underWay > 0 && scheduler.nanos() - answeredNanos >= FRESH_NANOS;
+      return isDue ? poll(now, endsOldPoll ? timeTs : untilTs) : () -> {};
     }
-    long underWay = now.sent - now.answered;
-    long timeTs = isAwaited ? reached.value() + 1 : NEVER;
-    long untilTs = Math.min(timeTs, progressTs);
-    boolean isDue =
-        underWay == 0
-            ? isNeeded || !now.removed.isEmpty()
-            : underWay < MAX_POLLS && (!unsent.isEmpty() || untilTs < now.untilTs);
-    // A poll that has waited for a while may bring the progress itself, once this one ends it.
-    boolean endsOldPoll = underWay > 0 && scheduler.nanos() - answeredNanos >= FRESH_NANOS;
-    return isDue ? poll(now, endsOldPoll ? timeTs : untilTs) : () -> {};
   }
 
   private static ReadProto.Builder until(long ts) {
@@ -315,7 +329,7 @@ final class RemoteFeed {
     members.routes().note(answered.result());
     long handle = answered.result().getHandle();
     List<Watch> woken = List.of();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       isSearching = false;
       if (handle != 0) {
         session = new Session(answered.member(), handle);
@@ -337,7 +351,7 @@ final class RemoteFeed {
   private void searchLater() {
     long nanos;
     long seen;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       nanos = failures++ == 0 ? 0 : scheduler.backoffNanos(BACKOFF, failures - 2);
       seen = newsSeen;
     }
@@ -348,7 +362,7 @@ final class RemoteFeed {
                 seen,
                 nanos,
                 () -> {
-                  synchronized (this) {
+                  try (var _ = lock.hold()) {
                     isSearching = false;
                   }
                   step();
@@ -409,7 +423,7 @@ final class RemoteFeed {
     // Before any watch can skip: it may report its position at once.
     members.routes().note(result);
     var _ = members.reached(result.getQuietTs());
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (session != from) {
         return;
       }
@@ -441,7 +455,7 @@ final class RemoteFeed {
 
   private void followLeader() {
     Session now;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       now = session;
     }
     if (now != null && leaderCache.isSuperseded(now.member)) {
@@ -451,7 +465,7 @@ final class RemoteFeed {
 
   /* The member closes the feed by itself if this message is lost. */
   private void end(Session ended) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       if (session != ended) {
         return;
       }
@@ -471,7 +485,7 @@ final class RemoteFeed {
   private void tell(ResultProto result, List<Watch> woken) {
     long ts = members.reached(Math.max(result.getTimestamp(), result.getQuietTs()));
     ThresholdWaiters<Long> level;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       level = reached;
     }
     level.advance(members.reached());
@@ -482,7 +496,7 @@ final class RemoteFeed {
   private void failAll(Supplier<KvException> reason) {
     ThresholdWaiters<Long> level;
     List<Watch> failed;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       level = reached;
       if (closed == null) {
         reached = new ThresholdWaiters<>(level.value(), Long::longValue);
@@ -495,7 +509,7 @@ final class RemoteFeed {
 
   /** Fails all present and future waits. */
   void close(Supplier<KvException> reason) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       closed = reason;
     }
     failAll(reason);

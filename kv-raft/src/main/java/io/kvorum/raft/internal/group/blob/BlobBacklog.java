@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.Blob;
 import java.time.Duration;
 import java.util.HashSet;
@@ -28,9 +29,9 @@ public final class BlobBacklog {
   private final LongSupplier applied;
   private final Supplier<Set<String>> others;
   private final LongSupplier nanoTime;
-  private final Object mutex = new Object();
+  private final ShortLock lock = new ShortLock();
 
-  // Guarded by mutex.
+  // Guarded by lock.
   private final Set<Blob> wanted = new LinkedHashSet<>();
   private final Set<Blob> lost = new HashSet<>();
   private Set<String> asked = Set.of();
@@ -60,7 +61,7 @@ public final class BlobBacklog {
    * references.
    */
   public boolean isDone(long index, Duration grace) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return heldIndex >= index
           && (wanted.isEmpty() || nanoTime.getAsLong() - wantedSinceNanos < grace.toNanos());
     }
@@ -68,14 +69,14 @@ public final class BlobBacklog {
 
   /** The number of blobs that the newest pass has still to fetch. */
   public int wanted() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return wanted.size();
     }
   }
 
   /** The number of blobs that no member holds. */
   public int lost() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return lost.size();
     }
   }
@@ -83,7 +84,7 @@ public final class BlobBacklog {
   /** Removes the blobs that the current members do not hold. */
   public void dropLost(Set<Blob> blobs) {
     Set<String> members = others.get();
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       if (members.equals(asked)) {
         blobs.removeAll(lost);
       }
@@ -92,7 +93,7 @@ public final class BlobBacklog {
 
   /** Notes that the blobs up to a log index are waited for; returns whether that index is new. */
   public boolean await(long index) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       boolean isNews = index > Math.max(awaitedIndex, heldIndex);
       awaitedIndex = Math.max(awaitedIndex, index);
       return isNews;
@@ -100,14 +101,14 @@ public final class BlobBacklog {
   }
 
   boolean isAwaited() {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       return awaitedIndex > heldIndex;
     }
   }
 
   /** The store referred to no blob at this log index, so no pass is needed. */
   public void noneAt(long index) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       heldIndex = Math.max(heldIndex, index);
     }
   }
@@ -122,7 +123,7 @@ public final class BlobBacklog {
     long index = applied.getAsLong();
     Set<String> members = others.get();
     Set<Blob> missing = search.get();
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       passIndex = index;
       lost.retainAll(members.equals(asked) ? missing : Set.of());
       asked = members;
@@ -139,7 +140,7 @@ public final class BlobBacklog {
 
   /** Records that a blob of this pass is now here, or is lost. */
   void settle(Blob blob, boolean isHere) {
-    synchronized (mutex) {
+    try (var _ = lock.hold()) {
       wanted.remove(blob);
       if (isHere) {
         lost.remove(blob);

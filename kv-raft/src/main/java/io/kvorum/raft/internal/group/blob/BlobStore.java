@@ -4,6 +4,8 @@ package io.kvorum.raft.internal.group.blob;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.checkpoint.DiskFailure;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.store.DurableFiles;
@@ -23,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -64,12 +67,12 @@ public final class BlobStore implements LocalBlobs {
    */
   private final ReadWriteLock openFiles = new ReentrantReadWriteLock();
 
-  private final Object names = new Object();
-  private final Set<String> storedInRound = new HashSet<>(); // guarded by names
+  private final ShortLock lock = new ShortLock();
+  private final Set<String> storedInRound = new HashSet<>(); // guarded by lock
 
   /* Threads that have renamed a file share the next fsync of the directory. */
   private final AtomicLong renames = new AtomicLong();
-  private final Object sync = new Object();
+  private final Lock sync = new ReentrantLock();
   private long synced; // guarded by sync: so many renames are durable
   private volatile @Nullable IOException failure; // written under sync
 
@@ -111,7 +114,7 @@ public final class BlobStore implements LocalBlobs {
    */
   @Override
   public void store(Blob blob, ByteBuffer content) {
-    synchronized (names) {
+    try (var _ = lock.hold()) {
       storedInRound.add(blob.sha256()); // first: from now on the blob is not deleted
     }
     try {
@@ -153,12 +156,12 @@ public final class BlobStore implements LocalBlobs {
     }
   }
 
-  private void rename(Path temporary, Blob blob, Lock lock) throws IOException {
-    lock.lock();
+  private void rename(Path temporary, Blob blob, Lock ofFiles) throws IOException {
+    Blocking.lock(ofFiles);
     try {
       Files.move(temporary, file(blob.sha256()), StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      lock.unlock();
+      ofFiles.unlock();
     }
   }
 
@@ -166,7 +169,8 @@ public final class BlobStore implements LocalBlobs {
    * final. */
   private void syncNames() throws IOException {
     long own = renames.incrementAndGet();
-    synchronized (sync) {
+    Blocking.lock(sync);
+    try {
       if (failure != null) {
         throw failure;
       }
@@ -183,6 +187,8 @@ public final class BlobStore implements LocalBlobs {
         throw e;
       }
       synced = all;
+    } finally {
+      sync.unlock();
     }
   }
 
@@ -232,7 +238,7 @@ public final class BlobStore implements LocalBlobs {
   }
 
   private byte[] content(Path file) throws IOException {
-    openFiles.readLock().lock();
+    Blocking.lock(openFiles.readLock());
     try {
       return Files.size(file) > BLOB_BYTES ? new byte[0] : Files.readAllBytes(file);
     } finally {
@@ -250,7 +256,7 @@ public final class BlobStore implements LocalBlobs {
 
   /** Begins to remember which blobs are stored, in place of the blobs that were stored before. */
   public void beginRound() {
-    synchronized (names) {
+    try (var _ = lock.hold()) {
       storedInRound.clear();
     }
   }
@@ -278,7 +284,7 @@ public final class BlobStore implements LocalBlobs {
 
   /** Deletes a blob, unless it was stored since the round began; returns whether it did. */
   public boolean delete(String sha256) throws IOException {
-    synchronized (names) {
+    try (var _ = lock.hold()) {
       return !storedInRound.contains(sha256) && Files.deleteIfExists(file(sha256));
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
+import io.kvorum.api.internal.call.ShortLock;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,11 +16,12 @@ final class ReplicationLag {
 
   private static final long NEVER = Long.MAX_VALUE;
 
+  private final ShortLock lock = new ShortLock();
   private final LongSupplier committed;
   private final LongSupplier applied;
   private final LongSupplier nanoTime;
 
-  // Guarded by this.
+  // Guarded by lock.
   private boolean reached;
   private long reachedAt;
   private long target;
@@ -38,19 +40,21 @@ final class ReplicationLag {
   }
 
   /** Polls the indexes. More frequent polls give more exact answers. */
-  synchronized void poll() {
-    long now = nanoTime.getAsLong();
-    long newest = committed.getAsLong();
-    long here = applied.getAsLong();
-    if (here >= newest) {
-      reached(now);
-    } else if (here >= target) {
-      reached(targetAt);
-    } else if (target != NEVER) {
-      return; // it is still on its way there
+  void poll() {
+    try (var _ = lock.hold()) {
+      long now = nanoTime.getAsLong();
+      long newest = committed.getAsLong();
+      long here = applied.getAsLong();
+      if (here >= newest) {
+        reached(now);
+      } else if (here >= target) {
+        reached(targetAt);
+      } else if (target != NEVER) {
+        return; // it is still on its way there
+      }
+      target = newest;
+      targetAt = now;
     }
-    target = newest;
-    targetAt = now;
   }
 
   private void reached(long then) {
@@ -59,7 +63,9 @@ final class ReplicationLag {
   }
 
   /** In nanoseconds, up to now; {@link Long#MAX_VALUE} if the store has never caught up. */
-  synchronized long nanos() {
-    return reached ? nanoTime.getAsLong() - reachedAt : NEVER;
+  long nanos() {
+    try (var _ = lock.hold()) {
+      return reached ? nanoTime.getAsLong() - reachedAt : NEVER;
+    }
   }
 }

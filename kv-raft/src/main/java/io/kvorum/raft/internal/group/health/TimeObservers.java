@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.api.internal.call.ApplicationCode;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.Call;
@@ -25,6 +26,7 @@ public final class TimeObservers {
 
   private static final Logger LOG = LoggerFactory.getLogger(TimeObservers.class);
 
+  private final ShortLock lock = new ShortLock();
   private final Ticker ticker;
 
   private final List<TimeObserver> all = new CopyOnWriteArrayList<>();
@@ -35,15 +37,19 @@ public final class TimeObservers {
   }
 
   /** Adds an observer, which is notified of operations that begin from now on. */
-  public synchronized void add(TimeObserver observer) {
-    all.add(observer);
-    any = true;
+  public void add(TimeObserver observer) {
+    try (var _ = lock.hold()) {
+      all.add(observer);
+      any = true;
+    }
   }
 
   /** Removes an observer; it may still be notified of operations in progress. */
-  public synchronized void remove(TimeObserver observer) {
-    all.remove(observer);
-    any = !all.isEmpty();
+  public void remove(TimeObserver observer) {
+    try (var _ = lock.hold()) {
+      all.remove(observer);
+      any = !all.isEmpty();
+    }
   }
 
   /** Makes a call, and reports how long it took. */

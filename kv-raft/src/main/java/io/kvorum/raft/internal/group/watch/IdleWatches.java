@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.fsm.interpret.RecordedCommit.Change;
 import io.kvorum.fsm.interpret.StateReads;
@@ -38,13 +39,14 @@ public final class IdleWatches {
   /** A client's watch that is further behind than this many pages reads for itself. */
   private static final int CATCH_UP_PAGES = 64;
 
+  private final ShortLock lock = new ShortLock();
   private final StoreReader store;
   private final StoredCommits commits;
   private final AppliedWaiters applied;
   private final Executor threads;
   private final Ticker ticker;
 
-  // guarded by this
+  // guarded by lock
   private final RangeIndex<Watch> idle = new RangeIndex<>(watch -> watch.range);
   private long position;
   private boolean walks;
@@ -68,8 +70,10 @@ public final class IdleWatches {
   }
 
   /** Whether the shared walk has passed a timestamp, or no watch is idle. */
-  synchronized boolean hasReached(long ts) {
-    return !walks || position >= ts;
+  boolean hasReached(long ts) {
+    try (var _ = lock.hold()) {
+      return !walks || position >= ts;
+    }
   }
 
   /** A range that waits for a commit. Guarded by the lock of the walk, once it has joined. */
@@ -114,7 +118,7 @@ public final class IdleWatches {
       }
       CompletableFuture<Long> wake = new CompletableFuture<>();
       boolean begins;
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         if (walks && position >= ts) {
           return CompletableFuture.completedFuture(position); // it must read what the walk has seen
         }
@@ -138,7 +142,7 @@ public final class IdleWatches {
 
     @SuppressWarnings("ReferenceEquality")
     private void leave(CompletableFuture<Long> wake) {
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         if (woken == wake && idle.remove(this)) {
           quietTo = Math.max(quietTo, position);
         }
@@ -148,7 +152,7 @@ public final class IdleWatches {
     @Override
     public @Nullable CommitEvent next(long wanted) {
       CompletableFuture<Long> wake;
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         wake = woken;
         leave(wake);
         own.skipTo(quietTo);
@@ -260,7 +264,7 @@ public final class IdleWatches {
         toWake.add(watch);
       }
       List<CompletableFuture<Long>> wakes;
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         wakes = toWake.stream().map(Watch::wake).toList();
       }
       wakes.forEach(wake -> wake.complete(0L));
@@ -268,7 +272,7 @@ public final class IdleWatches {
 
     private boolean tryJoin(List<Watch> joining, long readTo) {
       boolean begins;
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         if (isClosed || joining.isEmpty()) {
           return true;
         } else if (walks && position > readTo) {
@@ -290,7 +294,7 @@ public final class IdleWatches {
 
     /** Removes a watch, if it is still here. */
     public void remove(long id) {
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         Watch watch = watches.remove(id);
         if (watch != null) {
           idle.remove(watch);
@@ -302,7 +306,7 @@ public final class IdleWatches {
      * Completes a future once there is a woken watch to {@link #take}; replaces earlier futures.
      */
     public void signal(CompletableFuture<Long> next) {
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         signal = next;
         if (woken.isEmpty()) {
           return;
@@ -313,7 +317,7 @@ public final class IdleWatches {
 
     /** The news since the last call. */
     public News take() {
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         News news = new News(new LinkedHashMap<>(woken), watches.isEmpty() ? 0 : position);
         woken.clear();
         return news;
@@ -322,7 +326,7 @@ public final class IdleWatches {
 
     /** Removes all watches, and takes no further ones. */
     public void close() {
-      synchronized (IdleWatches.this) {
+      try (var _ = lock.hold()) {
         isClosed = true;
         List.copyOf(watches.keySet()).forEach(this::remove);
       }
@@ -384,7 +388,7 @@ public final class IdleWatches {
     long to = page.to();
     List<CompletableFuture<Long>> wakes;
     boolean goesOn;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       wakes = page.removeTouched(idle).stream().map(Watch::wake).toList();
       position = to;
       walks = !idle.isEmpty();
@@ -401,7 +405,7 @@ public final class IdleWatches {
    */
   private void wakeAll(@Nullable Throwable error) {
     List<CompletableFuture<Long>> wakes = new ArrayList<>();
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       for (Watch watch : idle.all()) {
         idle.remove(watch);
         watch.quietTo = Math.max(watch.quietTo, position);

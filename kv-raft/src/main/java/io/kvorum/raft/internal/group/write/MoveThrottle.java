@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -38,11 +39,12 @@ public final class MoveThrottle {
   /** How long the throttle waits for the next piece of a move, which may have been cancelled. */
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  private final ShortLock lock = new ShortLock();
   private final Scheduler scheduler;
 
-  private volatile @Nullable KeyRange moving; // written under this
+  private volatile @Nullable KeyRange moving; // written under lock
 
-  // guarded by this
+  // guarded by lock
   private final List<Delayed> delayed = new ArrayList<>(); // the oldest first
   private long creditBytes;
   private long generation;
@@ -76,7 +78,7 @@ public final class MoveThrottle {
     scheduler.later(
         GAP_NANOS,
         () -> {
-          synchronized (this) {
+          try (var _ = lock.hold()) {
             if (generation == own) {
               moving = null;
             }
@@ -93,7 +95,7 @@ public final class MoveThrottle {
 
   /** Counts the progress of the move. */
   public void copied(long bytes) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       creditBytes = Math.min(BURST_BYTES, creditBytes + bytes / 2);
     }
     release();
@@ -106,7 +108,7 @@ public final class MoveThrottle {
     }
     CompletableFuture<Verdict> answer = new CompletableFuture<>();
     long nanos = Math.min(MAX_DELAY_NANOS, deadline.remainingNanos() / 2);
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       delayed.add(new Delayed(values, scheduler.nanos() + nanos, answer));
     }
     scheduler.later(nanos, this::release);
@@ -114,30 +116,34 @@ public final class MoveThrottle {
     return new Verdict.Wait(answer);
   }
 
-  private synchronized long switchTo(@Nullable KeyRange keys) {
-    if (moving == null) {
-      creditBytes = BURST_BYTES;
+  private long switchTo(@Nullable KeyRange keys) {
+    try (var _ = lock.hold()) {
+      if (moving == null) {
+        creditBytes = BURST_BYTES;
+      }
+      moving = keys;
+      return ++generation;
     }
-    moving = keys;
-    return ++generation;
   }
 
   private void release() {
     takeDue().forEach(write -> write.answer().complete(Verdict.PASS));
   }
 
-  private synchronized List<Delayed> takeDue() {
-    List<Delayed> due = new ArrayList<>();
-    for (Iterator<Delayed> writes = delayed.iterator(); writes.hasNext(); ) {
-      Delayed write = writes.next();
-      long bytes = movingBytes(write.values());
-      if (creditBytes > 0 || bytes < LARGE_BYTES || scheduler.nanos() - write.dueNanos() >= 0) {
-        creditBytes -= bytes;
-        due.add(write);
-        writes.remove();
+  private List<Delayed> takeDue() {
+    try (var _ = lock.hold()) {
+      List<Delayed> due = new ArrayList<>();
+      for (Iterator<Delayed> writes = delayed.iterator(); writes.hasNext(); ) {
+        Delayed write = writes.next();
+        long bytes = movingBytes(write.values());
+        if (creditBytes > 0 || bytes < LARGE_BYTES || scheduler.nanos() - write.dueNanos() >= 0) {
+          creditBytes -= bytes;
+          due.add(write);
+          writes.remove();
+        }
       }
+      return due;
     }
-    return due;
   }
 
   private long movingBytes(List<Value> values) {

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -42,6 +43,7 @@ public final class WriteBarrier {
   /** How long one step may take. */
   private static final Duration STEP = Duration.ofSeconds(2);
 
+  private final ShortLock lock = new ShortLock();
   private final RaftGroup server;
   private final Submitter submitter;
   private final CheckpointableStore store;
@@ -63,7 +65,7 @@ public final class WriteBarrier {
     }
   }
 
-  // guarded by this
+  // guarded by lock
   private final Map<Long, Pausing> open = new HashMap<>();
   private final List<Pausing> waiting = new ArrayList<>();
   private boolean isEnding;
@@ -112,7 +114,7 @@ public final class WriteBarrier {
     }
     Pausing pausing = new Pausing(last.incrementAndGet(), silence);
     boolean atOnce;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       atOnce = open.isEmpty() ? nextFrom - scheduler.nanos() <= 0 : !isEnding;
       if (atOnce) {
         opened(pausing);
@@ -127,7 +129,7 @@ public final class WriteBarrier {
     return pausing.turn.thenCompose(begun -> hold(pausing.number, silence)).copy();
   }
 
-  /* Guarded by this. */
+  /* Guarded by lock. */
   private void opened(Pausing pausing) {
     if (open.isEmpty()) {
       began = scheduler.nanos();
@@ -140,7 +142,7 @@ public final class WriteBarrier {
 
   private void openWaiting() {
     List<Pausing> next;
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       next = List.copyOf(waiting);
       waiting.clear();
       next.forEach(this::opened);
@@ -206,16 +208,18 @@ public final class WriteBarrier {
 
   /* Ends a pause later if nothing more is heard; returns the pause's term, or empty if the pause
    * has ended. */
-  private synchronized OptionalLong alarm(long number, Duration time) {
-    Pausing pausing = open.get(number);
-    if (pausing == null) {
-      return OptionalLong.empty();
+  private OptionalLong alarm(long number, Duration time) {
+    try (var _ = lock.hold()) {
+      Pausing pausing = open.get(number);
+      if (pausing == null) {
+        return OptionalLong.empty();
+      }
+      endAfter(pausing, time);
+      return OptionalLong.of(pausing.term);
     }
-    endAfter(pausing, time);
-    return OptionalLong.of(pausing.term);
   }
 
-  /* Guarded by this. */
+  /* Guarded by lock. */
   private void endAfter(Pausing pausing, Duration time) {
     Future<?> before = pausing.alarm;
     if (before != null) {
@@ -226,7 +230,7 @@ public final class WriteBarrier {
 
   /* False if the pause had ended before. */
   private boolean end(long number) {
-    synchronized (this) {
+    try (var _ = lock.hold()) {
       Pausing pausing = open.remove(number);
       if (pausing == null) {
         return false;
