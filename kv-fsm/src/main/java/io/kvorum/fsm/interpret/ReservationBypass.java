@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * log entry, so replicas of every release apply it alike.
  *
  * Priorities affect fairness only, so this memory may be wrong. It keeps a reservation for its whole
- * duration, also after the commit. It misses those of an earlier leader and of staged requests.
+ * duration, also after the commit. It misses those of an earlier leader.
  */
 
 /**
@@ -69,6 +69,21 @@ public final class ReservationBypass {
       }
     }
     return rewritten;
+  }
+
+  /**
+   * A short request that loses as a long run has, and so tells the leader which keys that run has
+   * reserved. It writes nothing.
+   */
+  public static Request outlineOf(TransactionRequest run, byte[] lostOn) {
+    List<KeyRange> ranges =
+        ReservedRange.covering(Reservations.wantedBy(run), InterpreterLimits.RESERVED_RANGES)
+            .stream()
+            .map(ReservedRange::keys)
+            .toList();
+    return new Request.OnePhase(
+        new TransactionRequest(run.startTs(), List.of(), List.of(lostOn), ranges)
+            .with(run.priority()));
   }
 
   private @Nullable Request raise(Request request, long hint) {

@@ -7,12 +7,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
 import io.kvorum.api.Codec;
+import io.kvorum.api.Commit;
 import io.kvorum.api.Counter;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.LocalCluster;
+import java.io.ByteArrayInputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -130,9 +133,6 @@ final class WriteCostTest {
   void aBodyThatTheTailCannotServeRunsAboutTwice(boolean scans) {
     KvMap<Long, Long> ledger = kv.map("ledger/", Codec.int64(), Codec.int64());
     Counter number = kv.counter("number");
-    // The first run of a JVM may be so slow that all calls would reserve.
-    var _ = kv.transact(tx -> ledger.in(tx).entries().reverse().first());
-    ledger.put(0L, number.get());
     inThreads(
         12,
         caller -> {
@@ -157,8 +157,24 @@ final class WriteCostTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"5000, 1, 1", "0, 300000, 1", "0, 1, 300000"})
-  void aTransactionGetsThroughBesidePlainWritesOfAnySize(int reads, int written, int put) {
+  @CsvSource({
+    "5000, 1, 1, false",
+    "0, 300000, 1, false",
+    "0, 1, 300000, false",
+    "0, 3000000, 1, false", // staged
+    "0, 1, 1100000, false", // staged
+    "0, 1, 4300000, true"
+  })
+  void aTransactionGetsThroughBesidePlainWritesOfAnySize(
+      int reads, int written, int put, boolean streams, @TempDir Path folder) {
+    try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
+      kv = cluster.awaitLeader().groups().add("more", cluster.group()).kv();
+      kv = kv.withTimeout(Duration.ofMinutes(3));
+      getThrough(reads, written, put, streams);
+    }
+  }
+
+  private void getThrough(int reads, int written, int put, boolean streams) {
     AtomicBoolean isOver = new AtomicBoolean();
     AtomicInteger puts = new AtomicInteger();
     CompletableFuture<Void> rivals =
@@ -168,9 +184,12 @@ final class WriteCostTest {
                     2,
                     caller -> {
                       while (!isOver.get()) {
-                        kv.put(
-                            HOT,
-                            Arrays.copyOf(Codec.int32().encode(puts.incrementAndGet()), 4 + put));
+                        byte[] value =
+                            Arrays.copyOf(Codec.int32().encode(puts.incrementAndGet()), 4 + put);
+                        Commit _ =
+                            streams
+                                ? kv.putStream(HOT, new ByteArrayInputStream(value))
+                                : kv.put(HOT, value);
                       }
                     }),
             Thread.ofPlatform()::start);
@@ -182,7 +201,7 @@ final class WriteCostTest {
             assertThat(runs.incrementAndGet()).isLessThanOrEqualTo(25);
             var _ = tx.get(HOT);
             int found = tx.getAll(keys).size();
-            LockSupport.parkNanos(50_000_000);
+            LockSupport.parkNanos(200_000_000);
             tx.put(bytes("result"), new byte[written]);
             return found;
           });

@@ -281,8 +281,7 @@ public final class GroupWrites {
       @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
     if (StagedWrite.isNeeded(request, encoded, limits)) {
-      return new StagedWrite(
-              submitter, limits, encoded, request instanceof Request.Received, deadline)
+      return new StagedWrite(submitter, limits, request, encoded, deadline)
           .begin(conditionOf(request), callInDoubt);
     }
     boolean mayBeRefused = isRun || !(request instanceof Request.OnePhase);

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client.group;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.fsm.interpret.ReservationBypass;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.group.write.Submitter;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -35,7 +38,7 @@ final class StagedWrite {
   private final Submitter submitter;
   private final WriteLimits limits;
   private final ByteString request;
-  private final boolean ofMove;
+  private final Request content;
   private final Deadline deadline;
   private final CompletableFuture<Long> upload = new CompletableFuture<>();
   private volatile boolean hasFailed;
@@ -43,10 +46,10 @@ final class StagedWrite {
   StagedWrite(
       Submitter submitter,
       WriteLimits limits,
+      Request content,
       ByteString request,
-      boolean ofMove,
       Deadline deadline) {
-    this.ofMove = ofMove;
+    this.content = content;
     this.submitter = submitter;
     this.limits = limits;
     this.request = request;
@@ -98,6 +101,7 @@ final class StagedWrite {
                 CompletableFuture.completedFuture(condition)
                     .thenCompose(first -> send(0, 0, first))
                     .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e))),
+            content instanceof Request.Write,
             callInDoubt,
             deadline);
     CompletableFuture<Reply> _ =
@@ -109,7 +113,40 @@ final class StagedWrite {
                 CompletableFuture<Void> unusedEnd = upload.thenAccept(this::abort);
               }
             });
-    return write;
+    CompletableFuture<Reply> told = write.reply().thenCompose(this::afterOutline);
+    return new PendingWrite() {
+      @Override
+      public CompletableFuture<Reply> reply() {
+        return told;
+      }
+
+      @Override
+      public KvException giveUp(String why, @Nullable Throwable cause) {
+        return write.giveUp(why, cause);
+      }
+    };
+  }
+
+  /*
+   * The leader delays the plain writes that would defeat a reserving call, but sees no key of an
+   * upload. Without the outline the next run only has worse chances, so its failure does not count.
+   */
+  private CompletableFuture<Reply> afterOutline(Reply reply) {
+    TransactionRequest run =
+        switch (content) {
+          case Request.OnePhase one -> one.transaction();
+          case Request.Prepare prepare -> prepare.transaction();
+          default -> null;
+        };
+    if (run == null
+        || !run.priority().reserves()
+        || !(reply.outcomes().get(0) instanceof Outcome.Conflict conflict)) {
+      return CompletableFuture.completedFuture(reply);
+    }
+    return CompletableFuture.completedFuture(ReservationBypass.outlineOf(run, conflict.key()))
+        .thenCompose(outline ->
+            submitter.write(Commands.request(outline), Submitter.Condition.NONE, deadline).reply())
+        .handle((lost, error) -> reply);
   }
 
   /* Sends all bytes from an offset on, and completes with the request that executes the upload. */
@@ -120,7 +157,7 @@ final class StagedWrite {
               "the write was abandoned because the caller is no longer waiting for it", null));
     } else if (offset == request.size()) {
       return CompletableFuture.completedFuture(
-          Commands.request(new Request.Staged(name, offset, ofMove)));
+          Commands.request(new Request.Staged(name, offset, content instanceof Request.Received)));
     }
     int end = Math.min(request.size(), offset + ENTRY_BYTES);
     List<byte[]> chunks = new ArrayList<>();

@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -188,16 +189,33 @@ public final class Arbiter {
   /**
    * Completes when the leader is to admit a request; null if it need not wait. A plain write waits
    * once, for half of its time at most.
+   *
+   * @param request as {@link #read} has returned it
+   * @param sender as in {@link #admit}
    */
-  public @Nullable CompletableFuture<Boolean> delayOf(PendingRequest request, Deadline deadline) {
-    if (request.transaction.priority().reserves()) {
+  public @Nullable CompletableFuture<Boolean> delayOf(
+      CommandPart command, @Nullable PendingRequest request, long sender, Deadline deadline) {
+    CompletableFuture<Boolean> hold = null;
+    if (request == null) {
+      hold = sender == SENT_BEFORE ? null : holds.of(keys -> endsUploadTo(command, keys));
+    } else if (request.id.kind() == Kind.WRITE) {
+      hold = holds.of(request::changesOneOf);
+    } else if (request.transaction.priority().reserves()) {
       holds.begin(request);
     }
-    CompletableFuture<Boolean> hold = request.id.kind() == Kind.WRITE ? holds.of(request) : null;
     return hold == null
         ? null
         : scheduler.completeOnTimeout(
             hold, true, deadline.remainingNanos() / 2, TimeUnit.NANOSECONDS);
+  }
+
+  /* The keys of a staged write are in its upload, so they may be any. */
+  private static boolean endsUploadTo(CommandPart command, Predicate<byte[]> keys) {
+    return Tail.decode(command.command()).stream()
+        .map(Tail::inner)
+        .anyMatch(request ->
+            (request instanceof Request.Staged staged && !staged.ofMove())
+                || (request instanceof Request.FinishUpload end && keys.test(end.key())));
   }
 
   /**

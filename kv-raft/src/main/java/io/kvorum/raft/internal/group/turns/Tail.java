@@ -371,7 +371,7 @@ public final class Tail {
         : new PendingRequest(id, transaction);
   }
 
-  private static Request inner(Request request) {
+  static Request inner(Request request) {
     return request instanceof Request.Once once ? once.request() : request;
   }
 

@@ -54,10 +54,14 @@ final class WriteHolds {
     }
   }
 
-  /** Completes when a plain write may go on; null if it defeats no reserving call. */
-  @Nullable CompletableFuture<Boolean> of(PendingRequest write) {
+  /**
+   * Completes when a plain write may go on; null if it defeats no reserving call.
+   *
+   * @param changes tells whether it may change one of some keys
+   */
+  @Nullable CompletableFuture<Boolean> of(Predicate<Predicate<byte[]>> changes) {
     for (Hold hold : holds.values()) {
-      if (write.changesOneOf(hold.keys())) {
+      if (changes.test(hold.keys())) {
         return hold.ended().copy();
       }
     }

@@ -113,17 +113,19 @@ public final class Submitter {
    * that need not wait.
    *
    * @param heldBytes of memory that the write takes while it waits
+   * @param isPlain whether it is no transaction, and so yields to a call that reserves
    */
   public PendingWrite writeAfter(
       long heldBytes,
       Supplier<CompletableFuture<ByteString>> request,
+      boolean isPlain,
       @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
     Runnable leave = pipeline.delayed.hold(heldBytes);
     CompletableFuture<ByteString> known = request.get().whenComplete((bytes, error) -> leave.run());
     return new DelayedWrite(
         known.thenAccept(bytes -> {}),
-        () -> write(Blocking.join(known), Condition.NONE, true, callInDoubt, deadline));
+        () -> write(Blocking.join(known), Condition.NONE, isPlain, callInDoubt, deadline));
   }
 
   /**

@@ -256,9 +256,9 @@ final class WritePipeline {
 
   /* A delayed write must not take the place of the writes to other keys. */
   private Verdict sparesReservations(Attempt attempt) {
-    PendingRequest request = attempt.request();
     CompletableFuture<?> delay =
-        request == null ? null : arbiter.delayOf(request, attempt.write.deadline);
+        arbiter.delayOf(
+            attempt.command(), attempt.request(), attempt.sender(), attempt.write.deadline);
     if (delay == null) {
       return Verdict.PASS;
     }

@@ -113,14 +113,15 @@ final class SubmitterTest {
   void onlySoManyWritesWaitForACondition() {
     CompletableFuture<ByteString> condition = new CompletableFuture<>();
     for (int i = 0; i < 10; i++) {
-      assertThat(submitter.writeAfter(1, () -> condition, null, deadline()).reply()).isNotDone();
+      assertThat(submitter.writeAfter(1, () -> condition, true, null, deadline()).reply())
+          .isNotDone();
     }
-    assertThatThrownBy(() -> submitter.writeAfter(1, () -> condition, null, deadline()))
+    assertThatThrownBy(() -> submitter.writeAfter(1, () -> condition, true, null, deadline()))
         .isInstanceOf(OverloadedException.class);
     assertThat(submitter.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
 
     condition.completeExceptionally(new IllegalStateException("it never comes true"));
-    assertThat(submitter.writeAfter(1, CompletableFuture::new, null, deadline()).reply())
+    assertThat(submitter.writeAfter(1, CompletableFuture::new, true, null, deadline()).reply())
         .isNotDone();
   }
 
