@@ -199,7 +199,7 @@ final class WriteCostTest {
       int _ =
           kv.transact(tx -> {
             assertThat(runs.incrementAndGet()).isLessThanOrEqualTo(25);
-            var _ = tx.get(HOT);
+            boolean _ = tx.exists(HOT);
             int found = tx.getAll(keys).size();
             LockSupport.parkNanos(200_000_000);
             tx.put(bytes("result"), new byte[written]);
