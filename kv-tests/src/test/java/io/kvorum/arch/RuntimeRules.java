@@ -117,7 +117,7 @@ final class RuntimeRules {
           Map.entry("store.rocks.db.BackgroundWork", THREAD),
           Map.entry("store.rocks.db.BoundedOpen", BOTH),
           Map.entry("store.rocks.db.LookupCosts", CLOCK),
-          Map.entry("store.rocks.db.NativeHeap", BOTH),
+          Map.entry("store.rocks.db.NativeHeap", THREAD),
           Map.entry("store.rocks.db.Prefetcher", THREAD),
           Map.entry("store.rocks.db.RocksLibrary", CLOCK),
           Map.entry("store.rocks.db.SharedMemtables", THREAD),

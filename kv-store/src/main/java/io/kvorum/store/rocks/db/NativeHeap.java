@@ -8,16 +8,18 @@ import io.kvorum.store.Platform;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.management.ManagementFactory;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.management.MBeanServer;
-import javax.management.ObjectName;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,8 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * A trim returns the free pages of all arenas. It locks one arena after the other, for all threads
  * of the process, so it runs only when the process has grown. A steady load reuses its arenas, and
- * causes no trim. A growing Java heap causes a few in vain. The JVM reaches no safepoint during a
- * trim, so a garbage collection that begins then stops all threads until the trim has ended.
+ * causes no trim. A growing Java heap causes a few in vain. A downcall holds no safepoint up,
+ * as the JVM's own command for a trim does.
  *
  * With one arena, any thread reuses an evicted block, and no trim is needed.
  */
@@ -38,9 +40,6 @@ import org.slf4j.LoggerFactory;
 /** Returns the memory that malloc keeps to the system. Thread-safe. */
 final class NativeHeap {
   private static final Logger LOG = LoggerFactory.getLogger(NativeHeap.class);
-
-  private static final String ADVICE = "set the environment variable MALLOC_ARENA_MAX=1";
-  private static final long SLOW_MILLIS = 50;
 
   /** The first that is found counts. gVisor has only the second, which includes mapped files. */
   private static final List<Pattern> RESIDENT =
@@ -53,7 +52,7 @@ final class NativeHeap {
           NativeHeap::inThread);
 
   private final LongSupplier resident;
-  private final LongSupplier trim;
+  private final BooleanSupplier trim;
   private final Executor executor;
 
   /** Stays set if the process cannot be trimmed. */
@@ -62,14 +61,11 @@ final class NativeHeap {
   /** The least resident bytes since the last trim. Guarded by {@link #isBusy}. */
   private long least = Long.MAX_VALUE;
 
-  /** Guarded by {@link #isBusy}. */
-  private boolean hasBeenSlow;
-
   /**
    * @param resident negative if it is not known, or if the process needs no trim
-   * @param trim returns the milliseconds that it took; negative if it cannot trim
+   * @param trim returns false if it cannot trim
    */
-  NativeHeap(LongSupplier resident, LongSupplier trim, Executor executor) {
+  NativeHeap(LongSupplier resident, BooleanSupplier trim, Executor executor) {
     this.resident = resident;
     this.trim = trim;
     this.executor = executor;
@@ -98,17 +94,8 @@ final class NativeHeap {
   }
 
   private void runTrim() {
-    long millis = trim.getAsLong();
-    if (millis < 0) {
+    if (!trim.getAsBoolean()) {
       return;
-    }
-    if (millis >= SLOW_MILLIS && !hasBeenSlow) {
-      hasBeenSlow = true;
-      LOG.warn(
-          "returning unused native memory took {} ms, and can pause the whole JVM for that long;"
-              + " to avoid it, {}",
-          millis,
-          ADVICE);
     }
     long now = resident.getAsLong();
     least = now < 0 ? least : now;
@@ -123,7 +110,7 @@ final class NativeHeap {
   private static long residentBytes() {
     try (InputStream status = new FileInputStream("/proc/self/status")) {
       return residentBytes(new String(status.readAllBytes(), ISO_8859_1));
-    } catch (IOException | SecurityException e) {
+    } catch (IOException _) {
       return -1;
     }
   }
@@ -138,29 +125,37 @@ final class NativeHeap {
     return -1;
   }
 
-  private static long trim() {
+  private static boolean trim() {
     try {
-      return Command.run();
-    } catch (Exception | LinkageError e) {
-      LOG.warn(
-          "this JVM cannot return unused native memory ({}), so the process may outgrow"
-              + " memoryBudget; {}",
-          // Without that module, the JDK offers none of its diagnostic commands.
-          Platform.HAS_FLIGHT_RECORDER ? e.toString() : "it lacks the module jdk.jfr",
-          ADVICE);
-      return -1;
+      // Loading RocksDB has opened native access for the class path, at the cost of a warning if
+      // no option had. A named module would cause a second warning.
+      if (!NativeHeap.class.getModule().isNativeAccessEnabled()) {
+        throw new IllegalCallerException("add --enable-native-access=io.kvorum.store");
+      }
+      if (Glibc.MALLOC_TRIM == null) {
+        return false; // another C library, which has no arenas
+      }
+      var _ = (int) Glibc.MALLOC_TRIM.invokeExact(0L);
+      return true;
+    } catch (Throwable e) {
+      LOG.warn("cannot return unused native memory, so the process may outgrow memoryBudget", e);
+      return false;
     }
   }
 
-  /** A class of its own, because a runtime may lack the module java.management. */
-  private static final class Command {
-    static long run() throws Exception {
-      MBeanServer server = ManagementFactory.getPlatformMBeanServer();
-      ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
-      var _ = server.getMBeanInfo(commands); // slow at first, but it pauses nobody else
-      long start = System.nanoTime();
-      server.invoke(commands, "systemTrimNativeHeap", null, null);
-      return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+  /** Linked at the first trim. */
+  private static final class Glibc {
+    static final @Nullable MethodHandle MALLOC_TRIM = link();
+
+    @SuppressWarnings("restricted")
+    private static @Nullable MethodHandle link() {
+      Linker linker = Linker.nativeLinker();
+      var signature = FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG);
+      return linker
+          .defaultLookup()
+          .find("malloc_trim")
+          .map(address -> linker.downcallHandle(address, signature))
+          .orElse(null);
     }
   }
 }

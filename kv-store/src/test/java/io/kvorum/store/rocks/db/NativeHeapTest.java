@@ -3,14 +3,12 @@ package io.kvorum.store.rocks.db;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
-import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
-import java.nio.ByteBuffer;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.store.rocks.RocksMvccStore;
+import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,14 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** When the process is trimmed. */
 final class NativeHeapTest {
   private final List<Runnable> trims = new ArrayList<>();
   private long resident;
-  private long trimMillis = 1;
-  private final NativeHeap heap = new NativeHeap(() -> resident, () -> trimMillis, trims::add);
+  private boolean canTrim = true;
+  private final NativeHeap heap = new NativeHeap(() -> resident, () -> canTrim, trims::add);
 
   @Test
   void aProcessThatDoesNotGrowIsLeftAlone() {
@@ -57,7 +54,7 @@ final class NativeHeapTest {
 
   @Test
   void aJvmThatCannotTrimIsAskedOnce() {
-    trimMillis = -1;
+    canTrim = false;
     look(1_000, 1_200);
     trims.remove(0).run();
     look(2_000, 3_000);
@@ -75,7 +72,7 @@ final class NativeHeapTest {
     NativeHeap atLimit =
         new NativeHeap(
             () -> resident += 200,
-            () -> 1,
+            () -> true,
             trim -> {
               trims.add(trim);
               throw new OutOfMemoryError("unable to create native thread");
@@ -83,28 +80,6 @@ final class NativeHeapTest {
     assertThatNoException()
         .isThrownBy(() -> IntStream.range(0, 3).forEach(look -> atLimit.trimIfGrownBy(100)));
     assertThat(trims).hasSize(2);
-  }
-
-  @Test
-  void theFirstSlowTrimNamesTheSetting() {
-    Logger log = (Logger) LoggerFactory.getLogger(NativeHeap.class);
-    ListAppender<ILoggingEvent> lines = new ListAppender<>();
-    lines.start();
-    log.addAppender(lines);
-    try {
-      look(0);
-      for (long millis : new long[] {49, 86, 538}) {
-        trimMillis = millis;
-        look(resident + 200);
-        trims.remove(0).run();
-      }
-    } finally {
-      log.detachAppender(lines);
-    }
-    assertThat(lines.list)
-        .extracting(ILoggingEvent::getFormattedMessage)
-        .singleElement(STRING)
-        .contains("took 86 ms", "MALLOC_ARENA_MAX=1");
   }
 
   @Test
@@ -117,35 +92,37 @@ final class NativeHeapTest {
   }
 
   @Test
-  @Tag("slow")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: glibc's arenas")
-  void aRuntimeNeedsTheModulesThatTheManualLists(@TempDir Path dir) throws Exception {
-    String modules = "java.se,jdk.unsupported,jdk.management";
-    assertThat(outputOfGrowing(dir, modules + ",jdk.jfr", "8")).doesNotContain("cannot return");
-    assertThat(outputOfGrowing(dir, modules, "8")).contains("it lacks the module jdk.jfr");
+  void aTrimReturnsMemoryAndAddsNoWarningToThatOfRocksDb(@TempDir Path dir) throws Exception {
+    assertThat(outputOfGrowing(dir, "2"))
+        .containsOnlyOnce("WARNING: A restricted method")
+        .doesNotContain("Linker")
+        .contains("returned");
   }
 
   @Test
   @Tag("slow")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "Linux: glibc's arenas")
   void withOneArenaNoTrimRuns(@TempDir Path dir) throws Exception {
-    assertThat(outputOfGrowing(dir, "java.se,jdk.management,jdk.jfr", "2")).contains("trimmed");
-    assertThat(outputOfGrowing(dir, "java.se,jdk.management,jdk.jfr", "1")).contains("left alone");
+    assertThat(outputOfGrowing(dir, "1")).contains("kept");
   }
 
-  private static String outputOfGrowing(Path dir, String modules, String arenas) throws Exception {
+  private static String outputOfGrowing(Path dir, String arenas) throws Exception {
+    assumeTrue(Files.readString(Path.of("/proc/self/maps")).contains("/libc.so.6"), "needs glibc");
     Path output = dir.resolve("output");
     ProcessBuilder java =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--limit-modules=" + modules,
-                "-Xint", // starts no compiler thread
+                "--limit-modules=java.se,jdk.unsupported,jdk.management", // as the manual lists
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Growing.class.getName())
+                Growing.class.getName(),
+                dir.resolve("store").toString())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile());
     java.environment().put("MALLOC_ARENA_MAX", arenas);
+    java.environment().keySet().removeAll(List.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"));
     Process child = java.start();
     try {
       assertThat(child.waitFor(2, TimeUnit.MINUTES)).isTrue();
@@ -156,23 +133,31 @@ final class NativeHeapTest {
     }
   }
 
-  /** Grows between two looks, and waits for a trim if one has begun. */
+  /** Frees 128 MiB in blocks that malloc keeps, and waits for a trim if one has begun. */
   static final class Growing {
     private Growing() {}
 
-    public static void main(String[] arguments) throws InterruptedException {
-      ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-      long started = threads.getTotalStartedThreadCount();
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+      RocksMvccStore.open(Path.of(arguments[0]), StoreOptions.defaults()).close();
       NativeHeap.OF_PROCESS.trimIfGrownBy(1 << 20);
-      var _ = ByteBuffer.allocateDirect(16 << 20);
+      try (Arena blocks = Arena.ofConfined()) {
+        for (int i = 0; i < 2_048; i++) {
+          blocks.allocate(64 << 10).fill((byte) 1);
+          var _ = Arena.global().allocate(2 << 10); // keeps the holes apart
+        }
+      }
+      long before = resident();
       NativeHeap.OF_PROCESS.trimIfGrownBy(1 << 20);
-      boolean hasBegun = threads.getTotalStartedThreadCount() > started;
       for (Thread thread : Thread.getAllStackTraces().keySet()) {
         if (thread.getName().equals("kvorum-trim")) {
           thread.join();
         }
       }
-      System.out.println(hasBegun ? "trimmed" : "left alone");
+      System.out.println(before - resident() > 64 << 20 ? "returned" : "kept");
+    }
+
+    private static long resident() throws IOException {
+      return NativeHeap.residentBytes(Files.readString(Path.of("/proc/self/status")));
     }
   }
 
