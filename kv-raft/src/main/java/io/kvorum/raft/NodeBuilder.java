@@ -514,7 +514,8 @@ final class NodeBuilder
     PeerAddress bound = bind == null ? self : PeerAddress.of(self.id(), bind.address());
     checkLoopback(bound);
     checkCertificate(self);
-    StoreOptions options = syncMode == null ? storeOptions : storeOptions.withFsmSyncMode(syncMode);
+    StoreOptions options =
+        NodeMemory.fitted(syncMode == null ? storeOptions : storeOptions.withFsmSyncMode(syncMode));
     long inFlight = maxBytes != null ? maxBytes : NodeMemory.defaultInFlight(options);
     NodeSettings node =
         new NodeSettings(

@@ -61,9 +61,7 @@ public final class MemoryBudget {
         + fitting() / MIB
         + " MiB beside a heap of "
         + Runtime.getRuntime().maxMemory() / MIB
-        + " MiB; add memory, "
-        + (Platform.HAS_ONE_ARENA ? "" : "set the environment variable MALLOC_ARENA_MAX=1, ")
-        + "or lower -Xmx";
+        + " MiB; add memory, or lower -Xmx";
   }
 
   /** The end of the message for a budget that is too small. */

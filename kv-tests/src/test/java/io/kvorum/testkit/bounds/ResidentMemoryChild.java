@@ -3,14 +3,16 @@ package io.kvorum.testkit.bounds;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.process.ReplicaProgram;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,10 +23,9 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import javax.management.JMException;
-import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 
 /** A replica whose pool of threads reads and writes rows. Each row that it reads is verified. */
@@ -44,8 +45,8 @@ final class ResidentMemoryChild {
 
   enum Limits {
     SMALL(BUDGET, 1 << 16, 24L << 20),
-    /** As docs/operating.md gives them for a container of 512 MiB. */
-    HALF_A_GIB(112L << 20, 1 << 20, 20L << 20),
+    /** No setting at all. */
+    NONE(StoreOptions.MEMORY_BUDGET_OF_MACHINE, StoreOptions.DEFAULT_MAX_VALUE_BYTES, 0),
     /** The defaults on a machine with 8 GiB or more. */
     DEFAULT(1L << 30, 16 << 20, 64L << 20);
 
@@ -57,6 +58,12 @@ final class ResidentMemoryChild {
       this.budget = budget;
       this.maxValueBytes = maxValueBytes;
       this.inFlightBytes = inFlightBytes;
+    }
+
+    KvNode.Builder set(KvNode.Builder builder) {
+      StoreOptions options =
+          StoreOptions.defaults().withMaxValueBytes(maxValueBytes).withMemoryBudget(budget);
+      return this == NONE ? builder : builder.storeOptions(options).maxInFlight(1_024, inFlightBytes);
     }
   }
 
@@ -70,24 +77,16 @@ final class ResidentMemoryChild {
 
   private ResidentMemoryChild() {}
 
-  public static void main(String[] arguments) throws IOException, JMException {
+  public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
     if (Boolean.getBoolean(NO_TRIM)) {
-      ManagementFactory.getPlatformMBeanServer()
-          .unregisterMBean(new ObjectName("com.sun.management:type=DiagnosticCommand"));
+      preventTrims();
     }
     Limits limits = Limits.valueOf(System.getProperty(LIMITS, Limits.SMALL.name()));
     ResidentMemoryChild child = new ResidentMemoryChild();
     System.exit(
         ReplicaProgram.run(
             arguments,
-            builder ->
-                builder
-                    .storeOptions(
-                        StoreOptions.defaults()
-                            .withMaxValueBytes(limits.maxValueBytes)
-                            .withMemoryBudget(limits.budget))
-                    .maxInFlight(1_024, limits.inFlightBytes)
-                    .requestTimeout(Duration.ofMinutes(2)),
+            builder -> limits.set(builder).requestTimeout(Duration.ofMinutes(2)),
             Map.of(
                 "CACHE",
                 (node, none) -> "" + node.statistics().memory().maxStore(),
@@ -96,8 +95,20 @@ final class ResidentMemoryChild {
                 "ROUND",
                 (node, words) ->
                     child.round(node.kv(), number(words, 0), number(words, 1), number(words, 2)),
+                "LARGE",
+                (node, words) -> large(node.kv(), number(words, 0), number(words, 1)),
                 "VERIFY",
                 (node, none) -> scan(node.kv(), 0, ROWS) + " " + notes(node.kv()))));
+  }
+
+  /* As if a trim never ended. */
+  private static void preventTrims() throws ReflectiveOperationException {
+    Class<?> heap = Class.forName("io.kvorum.store.rocks.db.NativeHeap");
+    Field ofProcess = heap.getDeclaredField("OF_PROCESS");
+    Field isBusy = heap.getDeclaredField("isBusy");
+    ofProcess.setAccessible(true);
+    isBusy.setAccessible(true);
+    ((AtomicBoolean) isBusy.get(ofProcess.get(null))).set(true);
   }
 
   private static int number(String words, int place) {
@@ -112,6 +123,25 @@ final class ResidentMemoryChild {
               .toList());
     }
     return "" + to;
+  }
+
+  /** Writes 64 values, so many in each write. */
+  private static String large(ReplicatedKv kv, int bytes, int together) {
+    for (int first = 0; first < 64; first += together) {
+      byte[] value = new byte[bytes];
+      new Random(first).nextBytes(value);
+      List<byte[]> keys =
+          IntStream.range(first, first + together).mapToObj(i -> ("large/" + i).getBytes(UTF_8)).toList();
+      try {
+        kv.write(keys.stream().<Mutation>map(key -> Mutation.put(key, value)).toList());
+      } catch (InvalidArgumentException _) {
+        return "refused";
+      }
+      if (!keys.stream().allMatch(key -> Arrays.equals(kv.get(key), value))) {
+        throw new IllegalStateException("a value from " + first + " on is lost or wrong");
+      }
+    }
+    return "written";
   }
 
   /** All threads make a few calls and leave a note each, beside one that reads many rows. */

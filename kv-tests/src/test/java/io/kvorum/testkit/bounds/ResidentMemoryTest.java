@@ -15,10 +15,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -82,7 +86,7 @@ final class ResidentMemoryTest {
     }
   }
 
-  /** The control. It also shows that a JVM without the command for a trim still works. */
+  /** The control. */
   @Test
   void withoutATrimTheyOutgrowIt() {
     try (ProcessCluster cluster = start(false)) {
@@ -109,14 +113,21 @@ final class ResidentMemoryTest {
 
   /* With both compilers, as in a service: C2 needs memory of its own. */
   @Test
-  void theSettingsOfTheManualFitHalfAGib() {
-    String options = "-XX:TieredStopAtLevel=4 " + limits(Limits.HALF_A_GIB);
-    try (ProcessCluster cluster = start(3, 112, ONE_ARENA, options)) {
+  void theDefaultsFitAContainerOfHalfAGib() throws IOException {
+    String options = "-XX:TieredStopAtLevel=4 " + limits(Limits.NONE);
+    try (Containers containers = new Containers(512 << 20, 3);
+        ProcessCluster cluster = start(3, 128, containers::prefix, options)) {
       fill(cluster);
-      runRounds(cluster, cluster.ids(), KINDS);
+      runRounds(cluster, cluster.ids(), FEW_ROUNDS);
+      for (String id : cluster.ids()) {
+        ReplicaProcess node = cluster.process(id);
+        assertThat(node.ask("LARGE " + (1 << 20) + " 4", LIMIT)).isEqualTo("written");
+        assertThat(node.ask("LARGE " + (1 << 20) + " 5", LIMIT)).isEqualTo("refused");
+        assertThat(node.ask("LARGE " + ((1 << 20) + 1) + " 1", LIMIT)).isEqualTo("refused");
+      }
       for (String id : cluster.ids()) {
         assertThat(cluster.process(id).ask("VERIFY", LIMIT)).isEqualTo(rows + " " + notes);
-        assertThat(peakMib(cluster.process(id), ONE_ARENA)).isLessThanOrEqualTo(512);
+        assertThat(peakMib(cluster.process(id), "")).isLessThanOrEqualTo(512);
       }
     }
   }
@@ -136,14 +147,18 @@ final class ResidentMemoryTest {
     return start(3, 256, "", "-D" + ResidentMemoryChild.NO_TRIM + "=" + !trims);
   }
 
-  /* _JAVA_OPTIONS overrides the options that ProcessCluster gives. */
   private ProcessCluster start(int replicas, int heapMib, String allocator, String more) {
+    List<String> prefix = allocator.isEmpty() ? List.of() : List.of("env", allocator);
+    return start(replicas, heapMib, _ -> prefix, more);
+  }
+
+  /* _JAVA_OPTIONS overrides the options that ProcessCluster gives. */
+  private ProcessCluster start(
+      int replicas, int heapMib, Function<String, List<String>> prefix, String more) {
     String options = "-Xms" + heapMib + "m -Xmx" + heapMib + "m -XX:+AlwaysPreTouch " + more;
-    List<String> prefix =
-        Stream.of("env", allocator, "_JAVA_OPTIONS=" + options).filter(s -> !s.isEmpty()).toList();
     return ProcessCluster.start(
         folder,
-        new WithPrefix(Hosts.loopback(4), prefix),
+        new WithPrefix(Hosts.loopback(4), prefix, options),
         replicas,
         ResidentMemoryChild.class.getName(),
         List.of("sync=NOWAL", "election=2000-4000"));
@@ -194,7 +209,40 @@ final class ResidentMemoryTest {
     }
   }
 
-  private record WithPrefix(Hosts hosts, List<String> prefix) implements Hosts {
+  /** A memory cgroup for each replica, within the test's own. */
+  private static final class Containers implements AutoCloseable {
+    private final Map<String, Path> groups = new HashMap<>();
+
+    Containers(long bytes, int count) throws IOException {
+      String own =
+          Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
+              .filter(line -> line.contains(":memory:"))
+              .map(line -> line.split(":", 3)[2])
+              .findFirst()
+              .orElse("/none");
+      Path parent = Path.of("/sys/fs/cgroup/memory" + own);
+      assumeTrue(Files.isWritable(parent), "needs a memory controller of cgroup v1, and root");
+      for (int i = 1; i <= count; i++) {
+        Path group = Files.createDirectory(parent.resolve("kvorum-" + UUID.randomUUID()));
+        groups.put("n" + i, group);
+        Files.writeString(group.resolve("memory.limit_in_bytes"), "" + bytes);
+      }
+    }
+
+    List<String> prefix(String id) {
+      String members = groups.get(id) + "/cgroup.procs";
+      return List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", members);
+    }
+
+    @Override
+    public void close() throws IOException {
+      for (Path group : groups.values()) {
+        Files.delete(group);
+      }
+    }
+  }
+
+  private record WithPrefix(Hosts hosts, Function<String, List<String>> prefix, String options) implements Hosts {
     @Override
     public SortedMap<String, String> addresses() {
       return hosts.addresses();
@@ -202,7 +250,7 @@ final class ResidentMemoryTest {
 
     @Override
     public List<String> commandPrefix(String id) {
-      return prefix;
+      return Stream.concat(prefix.apply(id).stream(), Stream.of("env", "_JAVA_OPTIONS=" + options)).toList();
     }
 
     @Override

@@ -71,6 +71,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       GroupSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
     NodeMemory.shortage(settings.node().storeOptions())
         .ifPresent(why -> LOG.warn("{}: {}", settings.self().id(), why));
+    NodeMemory.shrunk(settings.node())
+        .ifPresent(limits -> LOG.info("{}: {}", settings.self().id(), limits));
     StartPlan plan = StartPlan.of(settings);
     NodeLifecycle<E> lifecycle =
         new NodeLifecycle<>(open(plan.settings(), extend), settings.node().scheduler());

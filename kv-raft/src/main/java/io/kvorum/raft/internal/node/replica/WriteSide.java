@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.node.resources.Closer;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
 import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.node.resources.NodeMemory;
 import io.kvorum.raft.internal.node.resources.NodeSettings;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
@@ -61,7 +62,7 @@ final class WriteSide {
             scheduler,
             new ReserveGate(context.reserve(), new StoreUse(state.store())::bytesOf),
             context.writes(),
-            context.group().maxCommandBytes(),
+            NodeMemory.maxSubmittedBytes(context.group()),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
     state.events().feed(submitter.arbiter().tail());

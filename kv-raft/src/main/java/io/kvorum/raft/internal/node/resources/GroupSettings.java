@@ -111,7 +111,11 @@ public record GroupSettings(
 
   /** The buffer of the log's writer, in direct memory. It holds a whole entry with its frame. */
   public long logBufferBytes() {
-    return (long) maxEntryBytes() + ENTRY_SLACK_BYTES;
+    return logBufferBytes(profile.entryValueBytes());
+  }
+
+  static long logBufferBytes(int entryValueBytes) {
+    return (long) entryValueBytes + WriteLimits.COMMAND_SLACK_BYTES + 2 * ENTRY_SLACK_BYTES;
   }
 
   /** The address of each of the {@link #members}, by name. */

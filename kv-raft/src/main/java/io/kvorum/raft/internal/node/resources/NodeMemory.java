@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node.resources;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.internal.client.group.WriteLimits;
 import io.kvorum.store.MemoryBudget;
 import java.util.Optional;
 
@@ -27,11 +28,24 @@ import java.util.Optional;
  * {@code Backlog} limits. Not included: the direct memory in which gRPC keeps bytes on their way
  * through a socket. That pool belongs to the JVM, not to a replica, and has a bound of its own,
  * {@code -XX:MaxDirectMemorySize}.
+ *
+ * <p>A default budget shrinks to the room beside the heap of a small container. Then the writes in
+ * flight give way first. Next the parts on the heap leave the budget, since the heap has its room
+ * already. Last, the longest value and write shrink. The longest entry stays, so such a replica can still
+ * follow any other.
  */
 public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
 
   private static final long MIN_IN_FLIGHT = 20L << 20;
+  private static final int MIN_VALUE_BYTES = 1 << 20;
+
+  /** Each thread that has copied a value leaves about two of them in its arena of malloc. */
+  private static final int VALUES_IN_BUDGET = 64;
+
+  /** The steps of an index build or a removal must still fit. */
+  private static final int VALUES_IN_WRITE = 4;
+
   private static final int SMALL_SHARE = 16;
   private static final long MIN_SEGMENT_CACHE = 2L * NodeSettings.SEGMENT_BYTES;
   private static final long MAX_SEGMENT_CACHE = 8L * NodeSettings.SEGMENT_BYTES;
@@ -42,26 +56,70 @@ public record NodeMemory(
    * @throws InvalidArgumentException if it is too little for the limits in the settings
    */
   public static NodeMemory of(GroupSettings settings) {
-    long budget = MemoryBudget.of(settings.node().storeOptions());
+    StoreOptions options = settings.node().storeOptions();
+    long budget = MemoryBudget.of(options);
+    long inFlight = settings.node().maxBytes();
     int entry = settings.maxEntryBytes();
     long logBuffer = settings.logBufferBytes();
     long appendBuffers = (settings.members().size() - 1L) * entry;
     long cache = segmentCache(budget);
-    long lowest = MemoryBudget.lowestForStore(settings.node().storeOptions().maxValueBytes());
+    long lowest = MemoryBudget.lowestForStore(options.maxValueBytes());
     long local = local(budget, lowest);
-    long fixed = logBuffer + appendBuffers + settings.node().maxBytes(); // negative on overflow
+    long fixed = logBuffer + appendBuffers + inFlight; // negative on overflow
     if (fixed < 0 || budget - cache - local - lowest < fixed) {
-      throw refused(settings, budget, leastBudget(fixed, lowest));
+      long store = budget - logBuffer - local;
+      if (lacking(options) == 0 || inFlight > defaultInFlight(options) || store < lowest) {
+        throw refused(settings, budget, leastBudget(fixed, lowest));
+      }
+      return new NodeMemory(inFlight, logBuffer, appendBuffers, cache, local, store);
     }
     long store = budget - fixed - cache - local;
     long toGrow = Math.max(0, Math.min(2L * entry - appendBuffers, store - lowest));
     return new NodeMemory(
-        settings.node().maxBytes(),
-        logBuffer,
-        appendBuffers + toGrow,
-        cache,
-        local,
-        store - toGrow);
+        inFlight, logBuffer, appendBuffers + toGrow, cache, local, store - toGrow);
+  }
+
+  /** Lowers the default of the longest value if a default budget cannot hold it. */
+  public static StoreOptions fitted(StoreOptions options) {
+    return isSmall(options) && options.maxValueBytes() == StoreOptions.DEFAULT_MAX_VALUE_BYTES
+        ? options.withMaxValueBytes(smallValue(options))
+        : options;
+  }
+
+  /** The longest command that a replica submits. */
+  public static int maxSubmittedBytes(GroupSettings settings) {
+    StoreOptions options = settings.node().storeOptions();
+    if (!isSmall(options)) {
+      return settings.maxCommandBytes();
+    }
+    int values = Math.max(VALUES_IN_WRITE * smallValue(options), options.maxValueBytes());
+    return Math.min(values + WriteLimits.COMMAND_SLACK_BYTES, settings.maxCommandBytes());
+  }
+
+  /** Whether the budget is a default that cannot hold values of the default length. */
+  private static boolean isSmall(StoreOptions options) {
+    int value = StoreOptions.DEFAULT_MAX_VALUE_BYTES;
+    long fixed = MIN_IN_FLIGHT + GroupSettings.logBufferBytes(value);
+    return lacking(options) > 0
+        && MemoryBudget.of(options) < leastBudget(fixed, MemoryBudget.lowestForStore(value));
+  }
+
+  private static int smallValue(StoreOptions options) {
+    long share = MemoryBudget.of(options) / VALUES_IN_BUDGET;
+    return (int) Math.max(MIN_VALUE_BYTES, Long.highestOneBit(share));
+  }
+
+  /** Names the limits of a node whose default budget has shrunk. */
+  public static Optional<String> shrunk(NodeSettings node) {
+    return lacking(node.storeOptions()) == 0
+        ? Optional.empty()
+        : Optional.of(
+            "little memory is left beside the heap, so memoryBudget is "
+                + (MemoryBudget.of(node.storeOptions()) >> 20)
+                + " MiB, maxInFlight "
+                + (node.maxBytes() >> 20)
+                + " MiB and maxValueBytes "
+                + node.storeOptions().maxValueBytes());
   }
 
   /** Says so if the budget that is set may not fit the container or machine. */
@@ -83,15 +141,16 @@ public record NodeMemory(
     }
   }
 
-  /**
-   * The default of the bytes in flight. They give way first to a default budget that has shrunk.
-   */
+  /** The default of the bytes in flight. */
   public static long defaultInFlight(StoreOptions options) {
-    long lacking =
-        options.memoryBudget() == StoreOptions.MEMORY_BUDGET_OF_MACHINE
-            ? Math.max(0, MemoryBudget.MIN_DERIVED - MemoryBudget.of(options))
-            : 0;
-    return Math.max(MIN_IN_FLIGHT, NodeSettings.DEFAULT_BYTES_IN_FLIGHT - lacking);
+    return Math.max(MIN_IN_FLIGHT, NodeSettings.DEFAULT_BYTES_IN_FLIGHT - lacking(options));
+  }
+
+  /** By how much a default budget has shrunk below what the default limits need. */
+  private static long lacking(StoreOptions options) {
+    return options.memoryBudget() == StoreOptions.MEMORY_BUDGET_OF_MACHINE
+        ? Math.max(0, MemoryBudget.MIN_DERIVED - MemoryBudget.of(options))
+        : 0;
   }
 
   private static long segmentCache(long budget) {

@@ -8,6 +8,8 @@ import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.ReservedPort;
@@ -15,6 +17,7 @@ import io.kvorum.raft.internal.node.NodeLifecycle;
 import io.kvorum.store.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.StringJoiner;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +31,14 @@ final class MemoryShortageTest {
   /* The heap is only reserved. It leaves the node as little room as a small container does. */
   @ParameterizedTest
   @Tag("slow")
-  @CsvSource({"768, 0, started", "384, 1, This budget is the default"})
+  @CsvSource({
+    "580, 0, started with values of 16 MiB",
+    "570, 0, started with values of 2 MiB",
+    "512, 0, started with values of 2 MiB", // half of 1 GiB, or a quarter of 2 GiB
+    "384, 0, started with values of 1 MiB", // 512 MiB with the JVM's default heap
+    "340, 0, started with values of 1 MiB",
+    "330, 1, This budget is the default"
+  })
   void theDefaultFitsOrIsRefused(long roomMib, int code, String output, @TempDir Path dir)
       throws IOException, InterruptedException {
     String heap = "-Xmx" + ((MemoryBudget.machineBytes() >> 20) - roomMib) + "m";
@@ -52,6 +62,8 @@ final class MemoryShortageTest {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 option,
+                "-XX:+UseG1GC",
+                "-XX:G1HeapRegionSize=1m", // or the heap is rounded up by more
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -71,13 +83,25 @@ final class MemoryShortageTest {
     for (int i = 1; i <= 5; i++) {
       group.add("n" + i + "=127.0.0.1:" + ReservedPort.next());
     }
-    KvNode.builder()
-        .dataDir(Path.of(arguments[0]))
-        .peer("n1")
-        .group(group.toString())
-        .start()
-        .close();
-    System.out.println("started");
+    try (KvNode node =
+        KvNode.builder().dataDir(Path.of(arguments[0])).peer("n1").group(group.toString()).start()) {
+      int mib = 16;
+      while (!takes(node, mib)) {
+        mib /= 2;
+      }
+      System.out.println("started with values of " + mib + " MiB");
+    }
+  }
+
+  private static boolean takes(KvNode node, int mib) {
+    try {
+      Mutation put = Mutation.put(new byte[1], new byte[mib << 20]);
+      node.localStore().applyMutations(List.of(put), List.of(), 0, 1);
+      return true;
+    } catch (InvalidArgumentException tooLong) {
+      assertThat(tooLong).hasMessageContaining("maxValueBytes");
+      return false;
+    }
   }
 
   @Test
