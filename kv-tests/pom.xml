@@ -34,6 +34,8 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>de.hhu.stups</groupId><artifactId>tlatools</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
+    <!-- Kafka Streams needs Jackson 2, and services may serialize jobs with it. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.data</groupId><artifactId>spring-data-commons</artifactId><scope>test</scope></dependency>
@@ -112,9 +114,7 @@
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-streams</artifactId><version>${kafka.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.kafka</groupId><artifactId>kafka-streams-test-utils</artifactId><version>${kafka.version}</version></artifactItem>
-                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${older.jackson.version}</version></artifactItem>
-                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${oldest.jackson.version}</version></artifactItem>
-                <artifactItem><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${refused.jackson.version}</version></artifactItem>
+                <artifactItem><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${oldest.jackson.version}</version></artifactItem>
                 <artifactItem><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${kafka.rocksdb.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-common</artifactId><version>${older.ratis.version}</version></artifactItem>
                 <artifactItem><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${older.ratis.version}</version></artifactItem>

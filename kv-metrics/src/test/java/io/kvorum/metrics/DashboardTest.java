@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import io.kvorum.raft.KvNode;
 import io.kvorum.records.WorkQueue;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -68,7 +68,7 @@ class DashboardTest {
   private static List<String> expressions() throws Exception {
     try (InputStream in = KvorumMetrics.class.getResourceAsStream("grafana.json")) {
       JsonNode dashboard = new ObjectMapper().readTree(in);
-      List<String> found = dashboard.get("panels").findValuesAsText("expr");
+      List<String> found = dashboard.get("panels").findValuesAsString("expr");
       assertThat(found).isNotEmpty();
       return found;
     }

@@ -7,7 +7,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
-import java.io.IOException;
+import tools.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.time.LocalDate;
 import org.jspecify.annotations.Nullable;
@@ -77,13 +77,6 @@ final class MapsGuide {
   // guide ends
 
   record User(String name, int age) {}
-
-  /** As much of a JSON library as the page shows. */
-  interface ObjectMapper {
-    byte[] writeValueAsBytes(Object value) throws IOException;
-
-    <T> T readValue(byte[] json, Class<T> type) throws IOException;
-  }
 
   // guide: jackson
   static KvMap<String, User> users(ReplicatedKv kv, ObjectMapper json) {

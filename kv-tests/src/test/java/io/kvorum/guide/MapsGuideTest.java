@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.ObjectMapper;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the page about maps and the Javadoc of maps show, done. */
@@ -183,19 +184,7 @@ class MapsGuideTest {
 
   @Test
   void aLibraryMakesTheValues() {
-    MapsGuide.ObjectMapper json =
-        new MapsGuide.ObjectMapper() {
-          @Override
-          public byte[] writeValueAsBytes(Object value) {
-            return ((MapsGuide.User) value).name().getBytes(UTF_8);
-          }
-
-          @Override
-          public <T> T readValue(byte[] bytes, Class<T> type) {
-            return type.cast(new MapsGuide.User(new String(bytes, UTF_8), 36));
-          }
-        };
-    KvMap<String, MapsGuide.User> users = MapsGuide.users(kv, json);
+    KvMap<String, MapsGuide.User> users = MapsGuide.users(kv, new ObjectMapper());
     var _ = users.put("1", new MapsGuide.User("Ada", 36));
     assertThat(users.get("1")).isEqualTo(new MapsGuide.User("Ada", 36));
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,8 +57,8 @@ record ApplyFigures(PageResults.Origin origin, JsonNode scores) {
 
   private double score(String method, String mode) {
     for (JsonNode result : scores) {
-      if (result.path("benchmark").asText().endsWith("." + method)
-          && result.path("params").path("mode").asText().equals(mode)) {
+      if (result.path("benchmark").asString().endsWith("." + method)
+          && result.path("params").path("mode").asString().equals(mode)) {
         return result.path("primaryMetric").path("score").asDouble();
       }
     }

@@ -4,8 +4,8 @@ package io.kvorum.bench.compare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import io.kvorum.bench.delay.DelayProgram;
 import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
@@ -77,13 +77,13 @@ final class CompareCommandTest {
     assertThat(out.toString()).contains("rheakv is skipped: ", "kvorum/it", "put, 8 in flight");
     JsonNode report = new ObjectMapper().readTree(folder.resolve("compare.json").toFile());
     assertThat(report.at("/systems").size()).isEqualTo(2);
-    assertThat(report.at("/systems/0/system").asText()).isEqualTo("kvorum");
+    assertThat(report.at("/systems/0/system").asString()).isEqualTo("kvorum");
     assertThat(report.at("/systems/0/results").size()).isEqualTo(2);
     assertThat(report.at("/systems/1/results").size()).isEqualTo(2);
     boolean counted = BlockDevice.of(folder).settledBytes() != null;
     for (JsonNode system : report.get("systems")) {
       JsonNode put = system.at("/costs/0");
-      assertThat(put.at("/load/workload").asText()).isEqualTo("put");
+      assertThat(put.at("/load/workload").asString()).isEqualTo("put");
       JsonNode cost = put.get("anOperation");
       assertThat(cost.get("LEADER_PROCESSOR").asDouble()).isPositive();
       assertThat(cost.get("LEADER_ALLOCATED").asDouble()).isPositive();

@@ -3,8 +3,8 @@ package io.kvorum.bench.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,12 +42,10 @@ final class CaseResultTest {
         CaseResult.of(LoadCase.closed(Workload.BATCH, 16), List.of(round(300, 0, 9)));
     String line = Json.line(result);
     JsonNode node = new ObjectMapper().readTree(line);
-    List<String> names = new ArrayList<>();
-    node.fieldNames().forEachRemaining(names::add);
-    assertThat(names)
+    assertThat(node.propertyNames())
         .containsExactly(
             "load", "perSecond", "lowest", "highest", "errors", "latency", "sinceSent", "rounds");
-    assertThat(node.at("/load/workload").asText()).isEqualTo("batch-100");
+    assertThat(node.at("/load/workload").asString()).isEqualTo("batch-100");
     assertThat(node.at("/load/inFlight").asInt()).isEqualTo(16);
     assertThat(node.at("/latency/p99").asDouble()).isEqualTo(9);
     assertThat(node.at("/rounds/0/perSecond").asDouble()).isEqualTo(300);

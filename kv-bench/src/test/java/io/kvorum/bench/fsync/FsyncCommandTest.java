@@ -3,8 +3,8 @@ package io.kvorum.bench.fsync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -60,7 +60,7 @@ final class FsyncCommandTest {
       assertThat(result.get("writes").asLong())
           .isGreaterThanOrEqualTo(result.get("entries").asLong());
       assertThat(result.at("/syncs/raftLog").asLong()).isPositive();
-      switch (result.at("/what/mode").asText()) {
+      switch (result.at("/what/mode").asString()) {
         case "SYNC" -> assertThat(result.at("/syncs/storeLog").asLong()).isPositive();
         case "NOWAL" -> assertThat(result.at("/syncs/storeLog").asLong()).isZero();
         default -> {} // a checkpoint may sync

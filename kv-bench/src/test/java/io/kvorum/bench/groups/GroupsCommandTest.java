@@ -3,8 +3,8 @@ package io.kvorum.bench.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -74,7 +74,7 @@ final class GroupsCommandTest {
   void aShortRunComparesOneGroupWithTwoAndFour(@TempDir Path folder) throws IOException {
     JsonNode rows = report(folder, "--only=gain", "--round-millis=200").at("/gain/rows");
 
-    assertThat(rows.findValuesAsText("groups")).hasSize(12).containsOnly("1", "2", "4");
+    assertThat(rows.findValuesAsString("groups")).hasSize(12).containsOnly("1", "2", "4");
     assertThat(rows.findValues("busiestMicros")).allMatch(micros -> micros.asDouble() > 0);
   }
 

@@ -6,8 +6,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.cli.text.Terminal;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -68,11 +66,7 @@ public final class ScanCommand implements Callable<Integer> {
 
   private String line(KeyValue entry) {
     if (json) {
-      try {
-        return JsonEntry.line(entry, forms.keys(), forms.values());
-      } catch (IOException e) {
-        throw new UncheckedIOException("internal error: cannot write JSON to a string", e);
-      }
+      return JsonEntry.line(entry, forms.keys(), forms.values());
     }
     String value =
         entry.isLarge()

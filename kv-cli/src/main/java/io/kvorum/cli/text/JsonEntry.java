@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.text;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
 import io.kvorum.api.KeyValue;
-import java.io.IOException;
 import java.io.StringWriter;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -26,24 +26,24 @@ public final class JsonEntry {
    * Formats an entry, without a line feed. Bytes that are not text are written as Base64, and the
    * name of the field says so. For a large value only the length is written.
    */
-  public static String line(KeyValue entry, ByteForm keys, ByteForm values) throws IOException {
+  public static String line(KeyValue entry, ByteForm keys, ByteForm values) {
     return line(entry, keys, values, null);
   }
 
   /** Formats an entry with its expiry; null for never. */
   public static String line(
-      KeyValue entry, ByteForm keys, ByteForm values, @Nullable Instant expiry) throws IOException {
+      KeyValue entry, ByteForm keys, ByteForm values, @Nullable Instant expiry) {
     StringWriter line = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(line)) {
+    try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), line)) {
       json.writeStartObject();
       write(json, true, keys, entry.key());
       if (entry.isLarge()) {
-        json.writeNumberField("value_length", entry.valueLength());
+        json.writeNumberProperty("value_length", entry.valueLength());
       } else {
         write(json, false, values, entry.value());
       }
       if (expiry != null) {
-        json.writeStringField(EXPIRY, expiry.toString());
+        json.writeStringProperty(EXPIRY, expiry.toString());
       }
       json.writeEndObject();
     }
@@ -51,16 +51,15 @@ public final class JsonEntry {
   }
 
   /** The beginning of a line, up to the quotation mark that begins a value of this form. */
-  public static String opening(byte[] key, ByteForm keys, ByteForm values) throws IOException {
+  public static String opening(byte[] key, ByteForm keys, ByteForm values) {
     String empty = line(new KeyValue(key, new byte[0]), keys, values);
     return empty.substring(0, empty.length() - CLOSING.length());
   }
 
-  private static void write(JsonGenerator json, boolean isKey, ByteForm form, byte[] bytes)
-      throws IOException {
+  private static void write(JsonGenerator json, boolean isKey, ByteForm form, byte[] bytes) {
     String text = form.write(bytes);
     ByteForm used = text == null ? ByteForm.BASE64 : form;
-    json.writeStringField(
+    json.writeStringProperty(
         new Field(isKey, used).name(), text == null ? ByteForm.BASE64.write(bytes) : text);
   }
 }

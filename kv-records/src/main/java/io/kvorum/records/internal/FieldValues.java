@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.io.SerializedString;
-import java.io.IOException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.io.SerializedString;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Arrays;
@@ -35,8 +34,8 @@ public final class FieldValues extends AbstractMap<String, Object> {
     }
 
     /** Reads the next token, and returns whether it is the name at this position. */
-    public boolean isNext(JsonParser in, int position) throws IOException {
-      return in.nextFieldName(quoted[position]);
+    public boolean isNext(JsonParser in, int position) {
+      return in.nextName(quoted[position]);
     }
   }
 
@@ -88,10 +87,10 @@ public final class FieldValues extends AbstractMap<String, Object> {
     };
   }
 
-  void writeTo(JsonGenerator out) throws IOException {
+  void writeTo(JsonGenerator out) {
     out.writeStartObject();
     for (int i = 0; i < values.length; i++) {
-      out.writeFieldName(names.quoted[i]);
+      out.writeName(names.quoted[i]);
       Json.write(out, values[i]);
     }
     out.writeEndObject();

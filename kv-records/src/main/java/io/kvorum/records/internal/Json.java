@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.json.PackageVersion;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.util.JsonRecyclerPools;
 import io.kvorum.api.Codec;
-import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -32,32 +34,27 @@ public final class Json {
     }
   }
 
+  /** Stored rows may be nested this deeply; Jackson's default is less. */
+  public static final int MAX_DEPTH = 1_000;
+
   private static final int NODE_BYTES = 64;
-  private static final JsonFactory FACTORY = newFactory();
+
+  /* The store limits the size of a value, and everything that could be written must be readable. */
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES) // map keys are user input
+          .recyclerPool(JsonRecyclerPools.threadLocalPool()) // the default is one queue for all
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .maxNumberLength(Integer.MAX_VALUE)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .maxNestingDepth(MAX_DEPTH)
+                  .build())
+          .streamWriteConstraints(StreamWriteConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
+          .build();
 
   private Json() {}
-
-  /*
-   * The store limits the size of a value, and everything that could be written must be readable.
-   * The application's build may choose an older Jackson, which has fewer limits to lift.
-   */
-  @SuppressWarnings("deprecation") // the builder needs Jackson 2.10
-  private static JsonFactory newFactory() {
-    JsonFactory factory = new JsonFactory();
-    factory.disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES); // map keys are user input
-    int minor = PackageVersion.VERSION.getMinorVersion();
-    if (minor >= 15) {
-      StreamReadConstraints.Builder limits =
-          StreamReadConstraints.builder()
-              .maxStringLength(Integer.MAX_VALUE)
-              .maxNumberLength(Integer.MAX_VALUE);
-      if (minor >= 16) {
-        limits.maxNameLength(Integer.MAX_VALUE);
-      }
-      factory.setStreamReadConstraints(limits.build());
-    }
-    return factory;
-  }
 
   /** About how many bytes of heap a tree takes. */
   public static long heapOf(@Nullable Object node) {
@@ -80,7 +77,7 @@ public final class Json {
 
   /** Parses any JSON value. */
   public static @Nullable Object parse(String text) {
-    try (JsonParser in = FACTORY.createParser(text)) {
+    try (JsonParser in = parser(text)) {
       if (in.nextToken() == null) {
         throw new IllegalArgumentException("expected JSON, but the text is empty");
       }
@@ -89,22 +86,22 @@ public final class Json {
         throw new IllegalArgumentException("unexpected text after the JSON value");
       }
       return tree;
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       throw new IllegalArgumentException("malformed JSON", e);
     }
   }
 
   /** A parser for text that is read token by token. */
-  public static JsonParser parser(String text) throws IOException {
-    return FACTORY.createParser(text);
+  public static JsonParser parser(String text) {
+    return FACTORY.createParser(ObjectReadContext.empty(), text);
   }
 
   /** The tree of the value that begins at the parser's current token. */
-  public static @Nullable Object read(JsonParser in) throws IOException {
+  public static @Nullable Object read(JsonParser in) {
     return switch (in.currentToken()) {
       case START_OBJECT -> {
         Map<String, Object> object = new LinkedHashMap<>();
-        for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
+        for (String name = in.nextName(); name != null; name = in.nextName()) {
           in.nextToken();
           object.put(name, read(in));
         }
@@ -117,8 +114,8 @@ public final class Json {
         }
         yield array;
       }
-      case VALUE_STRING -> in.getText();
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Numeral(in.getText());
+      case VALUE_STRING -> in.getString();
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> new Numeral(in.getString());
       case VALUE_TRUE, VALUE_FALSE -> in.getBooleanValue();
       default -> null;
     };
@@ -131,15 +128,15 @@ public final class Json {
   /** Writes a tree on one line. It may also hold {@code Long} and {@code Integer} values. */
   public static String text(@Nullable Object tree) {
     StringWriter text = new StringWriter(0); // the generator buffers, and mostly writes once
-    try (JsonGenerator out = FACTORY.createGenerator(text)) {
+    try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
       write(out, tree);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (JacksonException e) {
+      throw new IllegalArgumentException("cannot be written as JSON: " + e.getOriginalMessage(), e);
     }
     return text.toString();
   }
 
-  static void write(JsonGenerator out, @Nullable Object node) throws IOException {
+  static void write(JsonGenerator out, @Nullable Object node) {
     switch (node) {
       case null -> out.writeNull();
       case String text -> out.writeString(text);
@@ -156,7 +153,7 @@ public final class Json {
       default -> {
         out.writeStartObject();
         for (Map.Entry<String, Object> field : object(node).entrySet()) {
-          out.writeFieldName(field.getKey());
+          out.writeName(field.getKey());
           write(out, field.getValue());
         }
         out.writeEndObject();

@@ -8,8 +8,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectMapper;
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KvMap;
@@ -39,8 +38,7 @@ final class UnknownMembersTest {
       @JsonAlias("chief") @Nullable User boss,
       @JsonAlias("staff") @Nullable List<User> team) {}
 
-  private static final ObjectMapper JSON =
-      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  private static final ObjectMapper JSON = new ObjectMapper();
   private static final Codec<User> OLD =
       Codec.of(JSON::writeValueAsBytes, bytes -> JSON.readValue(bytes, User.class));
   private static final User MOVED = new User("Rome", null, null);

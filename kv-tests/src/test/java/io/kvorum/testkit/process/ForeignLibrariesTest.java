@@ -52,15 +52,10 @@ final class ForeignLibrariesTest {
     assertThat(folder.resolve("kv")).doesNotExist();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "2.15, read back: true",
-    "2.8, read back: true",
-    "2.7, needs jackson-core 2.8 or later"
-  })
-  void anOlderJacksonWorksOrIsRefused(String version, String output) throws Exception {
-    assertThat(run(FOREIGN, "jackson-core-" + version, RecordsService.class.getName()))
-        .contains(output);
+  @Test
+  void tablesWorkWithTheOldestJackson3() throws Exception {
+    assertThat(run(FOREIGN, "jackson-core", RecordsService.class.getName()))
+        .contains("read back: true");
   }
 
   @Test

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -485,6 +486,7 @@ class JobVerbsTest {
     fail("a", 1);
     ObjectMapper mapper = new ObjectMapper();
     assertThat(mapper.writeValueAsString(queue.statistics()))
+        .isEqualTo(JsonMapper.shared().writeValueAsString(queue.statistics())) // of Jackson 3
         .isEqualTo("{\"age\":\"PT0S\",\"deadLetters\":1,\"depth\":0,\"running\":0}");
     for (KvPage<?> page :
         List.of(queue.deadLetters().page(null, 1), queue.jobs(JobState.DEAD, "", 1))) {

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.JsonParser;
+import io.kvorum.records.internal.Json;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.exc.StreamConstraintsException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Field;
@@ -69,27 +73,29 @@ public final class JsonLines {
     this.reading = reading;
   }
 
-  private static JsonParser parser(BufferedReader in, int maxValueBytes) throws IOException {
+  private static JsonParser parser(BufferedReader in, int maxValueBytes, boolean refusesRepeatedNames) {
     return JsonFactory.builder()
-        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES) // the names of a map would stay
+        .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES) // the names of a map would stay
+        .configure(StreamReadFeature.STRICT_DUPLICATE_DETECTION, refusesRepeatedNames)
         .streamReadConstraints(
             StreamReadConstraints.builder()
                 .maxStringLength(2 * maxValueBytes + ROOM_BESIDE)
                 .maxNumberLength(maxValueBytes)
                 .maxNameLength(ROOM_BESIDE)
+                .maxNestingDepth(Json.MAX_DEPTH)
                 .build())
         .build()
-        .createParser(in);
+        .createParser(ObjectReadContext.empty(), in);
   }
 
   /** Judges a file by its first object. */
   static Shape shape(BufferedReader in, Reading reading) throws IOException {
     Shape shape = Shape.ENTRIES;
-    try (JsonParser parser = parser(in, reading.maxValueBytes())) {
+    try (JsonParser parser = parser(in, reading.maxValueBytes(), false)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         return shape;
       }
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
+      while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = parser.currentName();
         if (Field.named(name).isPresent()) {
           return Shape.ENTRIES;
@@ -103,7 +109,9 @@ public final class JsonLines {
       }
       // Several objects are records with other names, and no map.
       return shape == Shape.MAP && parser.nextToken() != null ? Shape.ENTRIES : shape;
-    } catch (JsonProcessingException e) {
+    } catch (JacksonIOException e) {
+      throw e.getCause();
+    } catch (JacksonException _) {
       return shape; // reading it finds the same, or an earlier mistake, and names the line
     }
   }
@@ -118,6 +126,7 @@ public final class JsonLines {
         in,
         reading.file(),
         reading.maxValueBytes(),
+        false,
         parser -> new JsonLines(parser, reading).read(shape));
   }
 
@@ -126,15 +135,17 @@ public final class JsonLines {
   }
 
   /** Lends a parser, and names the line of its failure. */
-  public static void parse(BufferedReader in, String file, int maxValueBytes, Visitor visitor)
+  public static void parse(BufferedReader in, String file, int maxValueBytes, boolean refusesRepeatedNames, Visitor visitor)
       throws IOException {
-    try (JsonParser parser = parser(in, maxValueBytes)) {
+    try (JsonParser parser = parser(in, maxValueBytes, refusesRepeatedNames)) {
       try {
         visitor.visit(parser);
+      } catch (JacksonIOException e) {
+        throw e.getCause();
       } catch (StreamConstraintsException e) {
         throw place(file, parser)
             .refused("the JSON is too long, or nested too deeply; " + Reading.limit(maxValueBytes));
-      } catch (JsonProcessingException e) {
+      } catch (JacksonException e) {
         boolean isUndecoded = why(e).contains("code 0)") || InputText.isUndecoded(why(e));
         throw place(file, parser)
             .refused(
@@ -163,7 +174,7 @@ public final class JsonLines {
     }
   }
 
-  private static String why(JsonProcessingException e) {
+  private static String why(JacksonException e) {
     return PARSER_TALK.split(e.getOriginalMessage(), 2)[0];
   }
 
@@ -178,7 +189,7 @@ public final class JsonLines {
   }
 
   private void answerOfEtcd() throws IOException {
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       JsonToken token = parser.nextToken();
       if (name.equals(ETCD_ENTRIES) && token == JsonToken.START_ARRAY) {
@@ -197,7 +208,7 @@ public final class JsonLines {
 
   private void map() throws IOException {
     reading.notices().add(place(), "the names of this object are taken as keys");
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       Place place = place();
       byte[] key = place.bytes(new Field(true, ByteForm.TEXT), parser.currentName());
       var _ = parser.nextToken();
@@ -215,7 +226,7 @@ public final class JsonLines {
     Long expireAt = null;
     boolean hasLease = false;
     Set<String> revisions = new HashSet<>();
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       Field field = Field.named(name).orElse(null);
       JsonToken token = parser.nextToken();
@@ -224,7 +235,7 @@ public final class JsonLines {
       } else if (field != null) {
         value = first(value, text(field), "values");
       } else if (Field.isExpiry(name)) {
-        long read = token == JsonToken.VALUE_NULL ? 0 : place().expiry(parser.getText());
+        long read = token == JsonToken.VALUE_NULL ? 0 : place().expiry(parser.getString());
         expireAt = first(expireAt, read, "expiries");
       } else {
         if (ETCD_FIELDS.contains(name)) {
@@ -233,7 +244,7 @@ public final class JsonLines {
         hasLease |=
             name.equals(ETCD_LEASE)
                 && token != JsonToken.VALUE_NULL
-                && !parser.getText().equals("0");
+                && !parser.getString().equals("0");
         reading.notices().drop(name);
         parser.skipChildren();
       }
@@ -273,11 +284,11 @@ public final class JsonLines {
     // Before it is copied. Base64, of etcd too, has four characters for three bytes.
     boolean fits =
         field.form() == ByteForm.HEX
-            || parser.getTextLength() <= reading.maxValueBytes() / 3 * 4 + ROOM_BESIDE;
+            || parser.getStringLength() <= reading.maxValueBytes() / 3 * 4 + ROOM_BESIDE;
     if (!fits) {
       throw place.refused("the " + field.name() + " is too long; " + reading.limit());
     }
-    return new Text(field, parser.getText(), place);
+    return new Text(field, parser.getString(), place);
   }
 
   /** Writes entries, one a line. */

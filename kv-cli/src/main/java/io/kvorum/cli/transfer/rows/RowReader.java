@@ -4,8 +4,8 @@ package io.kvorum.cli.transfer.rows;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.Progress;
@@ -330,20 +330,20 @@ final class RowReader implements Source.Content {
 
   @Override
   public void readJson(Source.Text text) throws IOException {
-    JsonLines.parse(text.open(), file, maxValueBytes, this::checkLengths);
+    JsonLines.parse(text.open(), file, maxValueBytes, false, this::checkLengths);
     JsonLines.parse(
         text.open(),
         file,
         maxValueBytes,
+        true,
         parser -> {
-          parser.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
           CellValues values = values(true);
           for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
             Place place = JsonLines.place(file, parser);
             if (token == JsonToken.START_OBJECT) {
               Map<String, Object> object = Json.object(Json.read(parser));
               // An export writes lines, and SQLite an array.
-              boolean mayHaveHex = source.from() == null && parser.getParsingContext().inArray();
+              boolean mayHaveHex = source.from() == null && parser.streamReadContext().inArray();
               readObject(place, object, values, mayHaveHex);
             } else if (token.isScalarValue()) {
               throw place.refused("a row must be a JSON object with the field " + table.keyField());
@@ -353,7 +353,7 @@ final class RowReader implements Source.Content {
   }
 
   /* The tree of a row takes many times its length, so all rows are measured first. */
-  private void checkLengths(JsonParser parser) throws IOException {
+  private void checkLengths(JsonParser parser) {
     Place place = JsonLines.place(file, parser);
     long characters = 0;
     int depth = 0; // of objects
@@ -363,8 +363,8 @@ final class RowReader implements Source.Content {
         characters = 0;
       }
       depth += token == JsonToken.START_OBJECT ? 1 : token == JsonToken.END_OBJECT ? -1 : 0;
-      boolean isQuoted = token == JsonToken.VALUE_STRING || token == JsonToken.FIELD_NAME;
-      characters += parser.getTextLength() + (isQuoted ? 3 : token.isStructEnd() ? 0 : 1);
+      boolean isQuoted = token == JsonToken.VALUE_STRING || token == JsonToken.PROPERTY_NAME;
+      characters += parser.getStringLength() + (isQuoted ? 3 : token.isStructEnd() ? 0 : 1);
       checkLength(place, characters);
     }
   }

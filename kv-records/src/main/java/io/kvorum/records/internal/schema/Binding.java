@@ -3,13 +3,12 @@ package io.kvorum.records.internal.schema;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.FieldValues;
 import io.kvorum.records.internal.Json;
-import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -39,7 +38,7 @@ public sealed interface Binding {
    * Parses the value at the current token. Returns {@link #MISMATCH} unless each record in it has
    * exactly the fields of this version, in their order.
    */
-  default @Nullable Object read(JsonParser in) throws IOException {
+  default @Nullable Object read(JsonParser in) {
     return Json.read(in);
   }
 
@@ -102,7 +101,7 @@ public sealed interface Binding {
     }
 
     @Override
-    public @Nullable Object read(JsonParser in) throws IOException {
+    public @Nullable Object read(JsonParser in) {
       return unwrapped.read(in);
     }
 
@@ -140,7 +139,7 @@ public sealed interface Binding {
     }
 
     @Override
-    public @Nullable Object read(JsonParser in) throws IOException {
+    public @Nullable Object read(JsonParser in) {
       if (!in.isExpectedStartArrayToken()) {
         return nullOrMismatch(in);
       }
@@ -187,12 +186,12 @@ public sealed interface Binding {
     }
 
     @Override
-    public @Nullable Object read(JsonParser in) throws IOException {
+    public @Nullable Object read(JsonParser in) {
       if (!in.isExpectedStartObjectToken()) {
         return nullOrMismatch(in);
       }
       Map<String, Object> object = new LinkedHashMap<>();
-      for (String key = in.nextFieldName(); key != null; key = in.nextFieldName()) {
+      for (String key = in.nextName(); key != null; key = in.nextName()) {
         in.nextToken();
         Object each = element.read(in);
         if (each == MISMATCH) {
@@ -275,7 +274,7 @@ public sealed interface Binding {
     }
 
     @Override
-    public @Nullable Object read(JsonParser in) throws IOException {
+    public @Nullable Object read(JsonParser in) {
       if (!in.isExpectedStartObjectToken()) {
         return nullOrMismatch(in);
       }
@@ -338,11 +337,11 @@ public sealed interface Binding {
     }
 
     @Override
-    public @Nullable Object read(JsonParser in) throws IOException {
+    public @Nullable Object read(JsonParser in) {
       if (!in.isExpectedStartObjectToken()) {
         return nullOrMismatch(in);
       }
-      String name = in.nextFieldName();
+      String name = in.nextName();
       if (name == null || !cases.containsKey(name)) {
         return MISMATCH;
       }

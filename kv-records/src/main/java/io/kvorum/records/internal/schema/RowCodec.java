@@ -3,11 +3,11 @@ package io.kvorum.records.internal.schema;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.core.JsonParser;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
 import io.kvorum.api.Codec;
 import io.kvorum.records.internal.FieldValues;
 import io.kvorum.records.internal.Json;
-import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +48,7 @@ public record RowCodec<R>(
       return binding.read(in) instanceof FieldValues row && in.nextToken() == null
           ? row
           : Json.parse(bytes);
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       throw new IllegalArgumentException("malformed JSON", e);
     }
   }
