@@ -375,12 +375,27 @@ public final class WorkQueue<J> {
    * @param threads how many attempts run at once in this process, from 1 to 1,024
    */
   public Workers work(int threads, Handler<J> handler) {
+    return startWorkers(threads, false, handler);
+  }
+
+  /**
+   * As {@link #work}, for many handlers that mostly wait for other services. A handler that
+   * computes, or reads data from the disk, occupies one of the JVM's few carrier threads meanwhile.
+   * The timeout of a job also runs while its handler waits for a carrier.
+   *
+   * @since 0.12
+   */
+  public Workers workOnVirtualThreads(int threads, Handler<J> handler) {
+    return startWorkers(threads, true, handler);
+  }
+
+  private Workers startWorkers(int threads, boolean isVirtual, Handler<J> handler) {
     StackReserve.check();
     Preconditions.between(threads, 1, MAX_THREADS, "threads");
     Preconditions.notNull(handler, "handler");
     ReadOnlyKv.refuse(store.kv);
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
-    return new Workers(store, threads, attempt -> Job.run(store, hook, attempt, payloads, handler));
+    return new Workers(store, threads, isVirtual, attempt -> Job.run(store, hook, attempt, payloads, handler));
   }
 
   /**

@@ -7,6 +7,7 @@ import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.ApplicationCode;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.time.HostTime;
 import io.kvorum.records.internal.WrongPhase;
 import io.kvorum.records.internal.queue.Attempt;
@@ -25,15 +26,17 @@ import io.kvorum.records.internal.queue.WorkPlan.Round;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +48,12 @@ import org.slf4j.LoggerFactory;
  */
 final class WorkerThreads {
 
-  /* One thread, the dispatcher, talks to the store. WorkPlan decides what it and the others do. */
+  /*
+   * One thread, the dispatcher, talks to the store. WorkPlan decides what it and the others do.
+   *
+   * The dispatcher renews the lease and ends attempts, so it must go on while handlers occupy all
+   * carriers. It is a platform thread, and never queues behind a virtual one at a lock or condition.
+   */
 
   private static final Logger LOG = LoggerFactory.getLogger(Workers.class);
 
@@ -64,22 +72,24 @@ final class WorkerThreads {
   private final String id = UUID.randomUUID().toString();
   private final Backlog backlog;
   private final Thread dispatcher;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private final Condition jobArrived = lock.newCondition();
+  private final boolean isVirtual;
+  private final ShortLock lock = new ShortLock();
 
   // Guarded by lock.
   private final WorkPlan plan;
   private final Set<Thread> threads = new HashSet<>();
+  private final SequencedSet<Thread> idle = new LinkedHashSet<>();
   private final Map<Attempt, Thread> handlers = new HashMap<>();
   private final LostThreads lost = new LostThreads();
   private int startedThreads;
   private boolean hasChanged;
+  private boolean isDispatcherParked;
 
   private final Set<String> loggedInabilities = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Throwable failure;
 
-  private WorkerThreads(QueueStore queue, int count, Runner runner) {
+  private WorkerThreads(QueueStore queue, int count, boolean isVirtual, Runner runner) {
+    this.isVirtual = isVirtual;
     this.queue = queue;
     this.runner = runner;
     node = StoreInternals.of(queue.kv);
@@ -90,8 +100,8 @@ final class WorkerThreads {
     dispatcher.setDaemon(false);
   }
 
-  static WorkerThreads start(QueueStore queue, int count, Runner runner) {
-    WorkerThreads workers = new WorkerThreads(queue, count, runner);
+  static WorkerThreads start(QueueStore queue, int count, boolean isVirtual, Runner runner) {
+    WorkerThreads workers = new WorkerThreads(queue, count, isVirtual, runner);
     try {
       for (int i = 0; i < count; i++) {
         workers.locked(workers::startThread);
@@ -151,7 +161,7 @@ final class WorkerThreads {
 
   private void beginStop(Duration grace) {
     plan.stop(System.nanoTime(), grace);
-    jobArrived.signalAll();
+    idle.forEach(LockSupport::unpark);
     wakeDispatcher();
   }
 
@@ -159,15 +169,19 @@ final class WorkerThreads {
 
   private void startThread() {
     String name = dispatcher.getName() + "-" + ++startedThreads;
+    ClassLoader loader = dispatcher.getContextClassLoader();
     // A daemon, because a handler may ignore its interrupt.
-    Thread thread = Daemons.thread(name, dispatcher.getContextClassLoader(), this::work);
+    Thread thread =
+        isVirtual
+            ? Daemons.virtualThread(name, loader, this::work)
+            : Daemons.thread(name, loader, this::work);
     thread.start();
     threads.add(thread);
   }
 
   private void work() {
     while (true) {
-      Attempt attempt = locked(this::awaitJob);
+      Attempt attempt = awaitJob();
       if (attempt == null) {
         return;
       }
@@ -177,16 +191,29 @@ final class WorkerThreads {
   }
 
   private @Nullable Attempt awaitJob() {
-    while (!plan.isStopping() && threads.contains(Thread.currentThread())) {
-      Attempt attempt = plan.start(HostTime.now(), lost::isAtLimit);
-      if (attempt != null) {
+    Thread self = Thread.currentThread();
+    while (true) {
+      try (var _ = lock.hold()) {
+        idle.remove(self);
+        if (plan.isStopping() || !threads.contains(self)) {
+          return null;
+        }
         Thread.interrupted(); // it was meant for the previous job
-        handlers.put(attempt, Thread.currentThread());
-        return attempt;
+        Attempt attempt = plan.start(HostTime.now(), lost::isAtLimit);
+        if (attempt != null) {
+          handlers.put(attempt, self);
+          return attempt;
+        }
+        idle.add(self);
       }
-      jobArrived.awaitUninterruptibly();
+      LockSupport.park(this);
     }
-    return null;
+  }
+
+  private void wakeHandler() {
+    if (!idle.isEmpty()) {
+      LockSupport.unpark(idle.removeFirst());
+    }
   }
 
   private @Nullable Settlement run(Attempt attempt) {
@@ -280,7 +307,7 @@ final class WorkerThreads {
       failure = null;
     }
     if (round == null) {
-      locked(this::awaitChange);
+      await(this::nanosUntilNextStep);
     }
   }
 
@@ -300,7 +327,7 @@ final class WorkerThreads {
     }
     boolean isContinuous =
         locked(() -> {
-          answer.claimed().forEach(job -> jobArrived.signal());
+          answer.claimed().forEach(_ -> wakeHandler());
           return plan.committed(round, answer, System.nanoTime());
         });
     if (!isContinuous) {
@@ -334,10 +361,11 @@ final class WorkerThreads {
     }
   }
 
-  private void awaitChange() {
-    if (!hasChanged && !plan.hasStopped()) {
-      await(Math.min(TICK_NANOS, plan.wantedJobs() > 0 ? backlog.nanosUntilNextJob() : TICK_NANOS));
+  private long nanosUntilNextStep() {
+    if (hasChanged || plan.hasStopped()) {
+      return 0;
     }
+    return plan.wantedJobs() > 0 ? Math.min(TICK_NANOS, backlog.nanosUntilNextJob()) : TICK_NANOS;
   }
 
   private void backOff(Throwable why) {
@@ -353,43 +381,44 @@ final class WorkerThreads {
           "queue " + queue.name + ": the workers cannot use the store, and will try again",
           why);
     }
-    locked(() -> {
-      long end = System.nanoTime() + plan.backOff();
-      while (end - System.nanoTime() > 0 && !plan.hasStopped()) {
-        await(end - System.nanoTime());
-      }
-    });
+    long end = System.nanoTime() + locked(plan::backOff);
+    while (await(() -> plan.hasStopped() ? 0 : end - System.nanoTime())) {}
   }
 
-  @SuppressWarnings("WaitNotInLoop") // the callers loop
-  private void await(long nanos) {
-    try {
-      changed.awaitNanos(nanos);
-    } catch (InterruptedException e) {
-      hasChanged = true; // only close stops the workers
+  /** Waits for a change, up to a time that is asked for under the lock. False if that is none. */
+  private boolean await(LongSupplier limit) {
+    long nanos;
+    try (var _ = lock.hold()) {
+      nanos = limit.getAsLong();
+      isDispatcherParked = nanos > 0;
     }
+    if (nanos > 0) {
+      LockSupport.parkNanos(this, nanos);
+      try (var _ = lock.hold()) {
+        isDispatcherParked = false;
+      }
+    }
+    Thread.interrupted(); // only close stops the workers
+    return nanos > 0;
   }
 
   private void wakeDispatcher() {
     hasChanged = true;
-    changed.signal();
+    if (isDispatcherParked) {
+      isDispatcherParked = false;
+      LockSupport.unpark(dispatcher);
+    }
   }
 
   private void locked(Runnable action) {
-    lock.lock();
-    try {
+    try (var _ = lock.hold()) {
       action.run();
-    } finally {
-      lock.unlock();
     }
   }
 
   private <T extends @Nullable Object> T locked(Supplier<T> action) {
-    lock.lock();
-    try {
+    try (var _ = lock.hold()) {
       return action.get();
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -19,8 +19,8 @@ public final class Workers implements AutoCloseable {
 
   private final WorkerThreads threads;
 
-  Workers(QueueStore queue, int count, WorkerThreads.Runner runner) {
-    this.threads = WorkerThreads.start(queue, count, runner);
+  Workers(QueueStore queue, int count, boolean isVirtual, WorkerThreads.Runner runner) {
+    this.threads = WorkerThreads.start(queue, count, isVirtual, runner);
   }
 
   /**

@@ -60,6 +60,7 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   private final HandlerBeans handlerBeans;
   private final @Nullable JobObservations observations;
   private final boolean isEnabled;
+  private final boolean isVirtual;
   private final Duration grace;
 
   private final Object mutex = new Object();
@@ -85,6 +86,8 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     this.observations = observations;
     isEnabled =
         Objects.requireNonNullElse(values.of(ENABLED, Boolean.class, "true and false"), true);
+    isVirtual =
+        context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false);
     grace = Objects.requireNonNullElse(values.duration(GRACE_PERIOD), Duration.ofSeconds(30));
     if (grace.isNegative() || grace.compareTo(Duration.ofDays(1)) > 0) {
       throw new InvalidArgumentException(
@@ -322,10 +325,14 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private Workers work(HandlerMethod handler) {
-    JobObservations observer = observations;
-    return observer == null
-        ? handler.queue().work(handler.threads(), handler::invoke)
-        : handler.queue().work(handler.threads(), observer.observed(handler));
+    return work(handler.queue(), handler);
+  }
+
+  private <J> Workers work(WorkQueue<J> queue, HandlerMethod handler) {
+    WorkQueue.Handler<J> body = observations == null ? handler::invoke : observations.observed(handler);
+    return isVirtual
+        ? queue.workOnVirtualThreads(handler.threads(), body)
+        : queue.work(handler.threads(), body);
   }
 
   private void stopTogetherWith(Collection<Workers> others) {

@@ -163,6 +163,25 @@ class JobHandlerTest {
     }
   }
 
+  static class ThreadNote {
+    final Set<Boolean> isVirtual = ConcurrentHashMap.newKeySet();
+
+    @JobHandler
+    void note(Mail mail) {
+      isVirtual.add(Thread.currentThread().isVirtual());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void handlersFollowSpringsChoiceOfThreads(boolean virtual) {
+    mails.enqueue(new Mail(1));
+    try (var service = start(ThreadNote.class, "--spring.threads.virtual.enabled=" + virtual)) {
+      awaitEmpty(mails);
+      assertThat(service.getBean(ThreadNote.class).isVirtual).containsExactly(virtual);
+    }
+  }
+
   @Test
   void workersFollowTheirOwnContextOnly() {
     try (var service = new AnnotationConfigApplicationContext()) {

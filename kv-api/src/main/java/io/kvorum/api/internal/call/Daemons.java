@@ -38,6 +38,14 @@ public final class Daemons {
     return thread;
   }
 
+  /** A virtual thread that is not started yet. */
+  public static Thread virtualThread(String name, ClassLoader loader, Runnable task) {
+    Thread thread =
+        Thread.ofVirtual().name(name).inheritInheritableThreadLocals(false).unstarted(task);
+    thread.setContextClassLoader(loader);
+    return thread;
+  }
+
   /** Starts a daemon thread that has the {@linkplain #callersLoader caller's loader}. */
   public static Thread start(String name, Runnable task) {
     Thread thread = thread(name, callersLoader(Daemons.class), task);
