@@ -81,8 +81,8 @@ public final class KvEntry<K, V> implements Map.Entry<K, V> {
   /** Why the entry is not readable; null if it is. */
   @Nullable KvException failure() {
     try {
-      Object unusedKey = getKey();
-      Object unusedValue = getValue();
+      Object _ = getKey();
+      Object _ = getValue();
       return null;
     } catch (CodecException | LargeValueException e) {
       return e;

@@ -50,7 +50,7 @@ public final class MapChange<K, V> {
    */
   public boolean isReadable() {
     try {
-      Object unusedKey = key();
+      Object _ = key();
       return written == null || written.isReadable();
     } catch (CodecException e) {
       return false;

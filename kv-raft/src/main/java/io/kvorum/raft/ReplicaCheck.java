@@ -152,7 +152,7 @@ public final class ReplicaCheck {
       Path log = group.resolve("current");
       try {
         var _ = RaftLogTail.verify(log, NodeSettings.MAX_ENTRY_BYTES);
-        Map<String, String> unusedToo = StoredMembers.read(log);
+        Map<String, String> _ = StoredMembers.read(log);
       } catch (StoreCorruptException | InvalidArgumentException e) {
         parts.add(new Part(log, broken(e)));
       }

@@ -66,7 +66,7 @@ final class RollingRestart implements AutoCloseable {
     List<String> others = nodes.keySet().stream().filter(other -> !other.equals(id)).toList();
     await(others.get(0), "CAN-STOP " + id);
     boolean led = leader().equals(id);
-    String unused = ask(id, "DRAIN");
+    String _ = ask(id, "DRAIN");
     Calls before = calls(List.copyOf(nodes.keySet()));
 
     node(id).close();

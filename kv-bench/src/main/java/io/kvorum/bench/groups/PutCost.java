@@ -48,7 +48,7 @@ record PutCost(int perGroup, Busiest three, Busiest six) {
       nodes.awaitReady();
       LoadCase load = new LoadCase(Workload.PUT, IN_FLIGHT * count, perGroup * count);
       if (schedule.warmup() > 0) {
-        SharedRound unused =
+        SharedRound _ =
             nodes.run(LoadCase.closed(Workload.PUT, count), count * schedule.warmup() / 2, null);
         unused = nodes.run(load, schedule.warmup(), null);
       }

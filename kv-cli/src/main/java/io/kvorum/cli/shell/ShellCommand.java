@@ -66,9 +66,7 @@ public final class ShellCommand implements Callable<Integer> {
     var _ = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {
-        try (StandardInput script = StandardInput.openScript()) {
-          return run(commands, () -> piped(script, commands.getOut()), script);
-        }
+        return StandardInput.asScript(script -> run(commands, () -> piped(script, commands.getOut()), script));
       }
       DefaultParser parser = new DefaultParser();
       parser.setEscapeChars(null); // a backslash in a key is taken literally

@@ -4,15 +4,16 @@ package io.kvorum.cli.text;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The lines of standard input. A reader reads ahead, so a script and the commands in it must share
  * one. One thread.
  */
-public final class StandardInput implements AutoCloseable {
+public final class StandardInput {
 
-  private static final ThreadLocal<StandardInput> SCRIPT = new ThreadLocal<>();
+  private static final ScopedValue<StandardInput> SCRIPT = ScopedValue.newInstance();
 
   private final BufferedReader in =
       new BufferedReader(new InputStreamReader(System.in, Terminal.charset("stdin.encoding")));
@@ -21,11 +22,10 @@ public final class StandardInput implements AutoCloseable {
 
   private StandardInput() {}
 
-  /** Until the result is closed, this thread's confirmations read from it too. */
-  public static StandardInput openScript() {
-    StandardInput script = new StandardInput();
-    SCRIPT.set(script);
-    return script;
+  /** Runs a script, whose confirmations read from the same input, and returns its exit code. */
+  public static int asScript(ToIntFunction<StandardInput> script) {
+    StandardInput input = new StandardInput();
+    return ScopedValue.where(SCRIPT, input).call(() -> script.applyAsInt(input));
   }
 
   /**
@@ -33,7 +33,7 @@ public final class StandardInput implements AutoCloseable {
    * command.
    */
   static boolean readConfirmation() throws IOException {
-    StandardInput input = SCRIPT.get() == null ? new StandardInput() : SCRIPT.get();
+    StandardInput input = SCRIPT.isBound() ? SCRIPT.get() : new StandardInput();
     String line = input.readLine();
     String answer = line == null ? "no" : line.trim();
     boolean isYes = answer.equalsIgnoreCase("yes");
@@ -55,10 +55,5 @@ public final class StandardInput implements AutoCloseable {
   /** The number of the line that was read last, from 1. */
   public long lineNumber() {
     return lineNumber;
-  }
-
-  @Override
-  public void close() {
-    SCRIPT.remove();
   }
 }

@@ -35,7 +35,7 @@ public final class AssumedWrites {
       RaftBatch batch, TransactionRequest transaction, long now) {
     Set<byte[]> assumed = checkedKeys(transaction);
     // Nothing has changed since now: this only refuses bad keys and values.
-    RaftBatch.Conflict unused =
+    RaftBatch.Conflict _ =
         batch.firstConflict(transaction.mutations(), transaction.readKeys(), now, now);
     unused = batch.firstConflict(transaction.assumed(), List.of(), now, now);
     for (Mutation write : transaction.assumed()) {

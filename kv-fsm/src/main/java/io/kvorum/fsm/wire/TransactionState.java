@@ -41,20 +41,21 @@ public sealed interface TransactionState {
   /** The bytes of a state. */
   static byte[] encode(TransactionState state) {
     TransactionRecordProto.Builder proto = TransactionRecordProto.newBuilder();
-    if (state instanceof Prepared prepared) {
-      proto.setPrepared(
+    switch (state) {
+    case Prepared prepared -> proto.setPrepared(
           PreparedProto.newBuilder()
               .setPreparedTs(prepared.preparedTs())
               .setExpireAt(prepared.expireAt())
               .setLifeMillis(prepared.lifeMillis())
               .setPrepare(RequestEncoder.toProto(prepared.prepare())));
-    } else if (state instanceof Ended ended) {
-      proto.addAllParticipants(ended.participants());
+    case Ended ended -> {
+proto.addAllParticipants(ended.participants());
       if (ended.isCommitted()) {
         proto.setCommittedTs(ended.ts());
       } else {
         proto.setAbortedTs(ended.ts());
       }
+}
     }
     return proto.build().toByteArray();
   }

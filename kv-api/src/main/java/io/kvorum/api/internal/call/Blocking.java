@@ -203,7 +203,7 @@ public final class Blocking {
   }
 
   static void await(CompletableFuture<?> future, boolean needsSpare) throws InterruptedException {
-    boolean unusedAfterCenturies = timesOut(future, needsSpare, Long.MAX_VALUE);
+    boolean _ = timesOut(future, needsSpare, Long.MAX_VALUE);
   }
 
   static void await(CompletableFuture<?> future, boolean needsSpare, long time, TimeUnit unit)

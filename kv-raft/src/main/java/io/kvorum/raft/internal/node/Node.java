@@ -153,7 +153,7 @@ public final class Node<E extends NodeExtension> {
   /** Ends the threads of a node whose {@link #close} has failed. Its stores may stay open. */
   void abandon(Throwable failure) {
     Closer threads = new Closer();
-    AutoCloseable unused = threads.add(this::finishCallbacks);
+    AutoCloseable _ = threads.add(this::finishCallbacks);
     unused = threads.add(context.answerers()::shutdownNow);
     unused = threads.add(context.blobRepair());
     threads.undo(failure);

@@ -171,7 +171,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   public void close() {
     String id = node.context().id();
     boolean isFirst = !isClosing.getAndSet(true);
-    boolean unusedFirst = node.lifecycle().close();
+    boolean _ = node.lifecycle().close();
     if (isFirst) {
       scheduler.start("kvorum-" + id + "-close", this::shutDown);
     }

@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
+import java.util.Iterator;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -34,7 +35,6 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
-import org.apache.ratis.thirdparty.com.google.common.collect.Iterables;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -535,16 +535,25 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   @Override
   public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
       String id, SnapshotInfo checkpoint) {
-    return Iterables.transform(
-        super.newInstallSnapshotRequests(id, checkpoint),
-        part -> {
-          if (!isRunning()) { // Ratis has put the newest term into it
-            throw new IllegalStateException("this replica is no longer the leader");
+    Iterable<InstallSnapshotRequestProto> all = super.newInstallSnapshotRequests(id, checkpoint);
+    return () ->
+        new Iterator<>() {
+          private final Iterator<InstallSnapshotRequestProto> parts = all.iterator();
+
+          @Override
+          public boolean hasNext() {
+            return parts.hasNext();
           }
-          return part.toBuilder()
-              .setServerRequest(services().stamp(part.getServerRequest()))
-              .build();
-        });
+
+          @Override
+          public InstallSnapshotRequestProto next() {
+            InstallSnapshotRequestProto part = parts.next();
+            if (!isRunning()) { // Ratis has put the newest term into it
+              throw new IllegalStateException("this replica is no longer the leader");
+            }
+            return part.toBuilder().setServerRequest(services().stamp(part.getServerRequest())).build();
+          }
+        };
   }
 
   // ---- for the replication -------------------------------------------------------------------

@@ -35,9 +35,8 @@ public final class CallThreads implements UserCode {
   /** How many threads user code can hold up before the dependents of other calls wait for it. */
   public static final int MOST = 1_024;
 
-  /* Set while the thread is in together(). */
-  private static final ThreadLocal<@Nullable Map<CallThreads, List<Runnable>>> GATHERED =
-      new ThreadLocal<>();
+  /* Bound while the thread is in together(). */
+  private static final ScopedValue<Map<CallThreads, List<Runnable>>> GATHERED = ScopedValue.newInstance();
 
   /** Stands for the node or client, and keeps none of its memory alive. */
   public final Object owner = new Object();
@@ -65,16 +64,14 @@ public final class CallThreads implements UserCode {
    * hand-over would wake a thread that has just run the previous dependent.
    */
   public static void together(Runnable ending) {
-    if (GATHERED.get() != null) {
+    if (GATHERED.isBound()) {
       ending.run();
       return;
     }
     Map<CallThreads, List<Runnable>> gathered = new HashMap<>(2);
-    GATHERED.set(gathered);
     try {
-      ending.run();
+      ScopedValue.where(GATHERED, gathered).run(ending);
     } finally {
-      GATHERED.set(null);
       gathered.forEach(CallThreads::runAllForUser);
     }
   }
@@ -176,9 +173,8 @@ public final class CallThreads implements UserCode {
 
   /* After the node has closed there are no threads left, and few calls. */
   private void runForUser(Runnable task) {
-    Map<CallThreads, List<Runnable>> gathered = GATHERED.get();
-    if (gathered != null) {
-      gathered.computeIfAbsent(this, threads -> new ArrayList<>()).add(task);
+    if (GATHERED.isBound()) {
+      GATHERED.get().computeIfAbsent(this, threads -> new ArrayList<>()).add(task);
       return;
     }
     try {

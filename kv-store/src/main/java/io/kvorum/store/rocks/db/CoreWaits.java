@@ -29,7 +29,7 @@ final class CoreWaits {
       Matcher field =
           SECOND_FIELD.matcher(new String(line, 0, Math.max(0, in.read(line)), ISO_8859_1));
       return field.lookingAt() ? Long.parseLong(field.group(1)) : -1;
-    } catch (IOException | SecurityException e) {
+    } catch (IOException _) {
       return -1;
     }
   }

@@ -110,7 +110,7 @@ final class StagedWrite {
             .whenComplete((reply, error) -> {
               if (error != null) {
                 hasFailed = true;
-                CompletableFuture<Void> unusedEnd = upload.thenAccept(this::abort);
+                CompletableFuture<Void> _ = upload.thenAccept(this::abort);
               }
             });
     CompletableFuture<Reply> told = write.reply().thenCompose(this::afterOutline);

@@ -26,39 +26,31 @@ public final class WriteResults {
 
   /** The commit of an outcome; throws if the outcome is a refusal. */
   public static Commit commit(LogPosition position, Outcome outcome) {
-    if (outcome instanceof Outcome.Committed committed) {
-      return new Commit(committed.commitTs(), position);
-    } else if (outcome instanceof Outcome.Updated updated) {
-      return new Commit(updated.commitTs(), position);
-    } else if (outcome instanceof Outcome.Invalid invalid) {
-      throw new InvalidArgumentException(KeyText.inRefusal(invalid.why()));
-    } else if (outcome instanceof Outcome.Conflict conflict) {
-      throw new WriteConflictException(conflict.kind(), conflict.key());
-    } else if (outcome instanceof Outcome.Locked locked) {
-      throw new KeyLockedException(locked.key());
-    } else if (outcome instanceof Outcome.NotHeld) {
-      throw WrongShardException.forCaller();
-    } else if (outcome instanceof Outcome.StartTooOld old) {
-      throw new StartTooOldException(old.oldest());
-    } else if (outcome instanceof Outcome.Fenced) {
-      throw new UnavailableException(
-          "the write was not applied and never will be: outcomeOf was called while the"
-              + " write was still in flight, which cancels the write. It is safe to write again",
-          null);
-    }
-    if (outcome instanceof Outcome.UploadUnknown) {
-      throw new UnavailableException(
-          "the value was not written: the upload made no progress for too long and was aborted",
-          null);
-    }
-    if (outcome instanceof Outcome.UploadsOpen open) {
-      throw new OverloadedException(
-          "cannot start the upload: "
-              + open.count()
-              + " streams are being written in this group, which is the limit; try again later",
-          RETRY_AFTER);
-    }
-    throw new KvException("internal error: unexpected outcome of a write: " + outcome);
+    return switch (outcome) {
+      case Outcome.Committed committed -> new Commit(committed.commitTs(), position);
+      case Outcome.Updated updated -> new Commit(updated.commitTs(), position);
+      case Outcome.Invalid invalid -> throw new InvalidArgumentException(KeyText.inRefusal(invalid.why()));
+      case Outcome.Conflict conflict -> throw new WriteConflictException(conflict.kind(), conflict.key());
+      case Outcome.Locked locked -> throw new KeyLockedException(locked.key());
+      case Outcome.NotHeld _ -> throw WrongShardException.forCaller();
+      case Outcome.StartTooOld old -> throw new StartTooOldException(old.oldest());
+      case Outcome.Fenced _ ->
+          throw new UnavailableException(
+              "the write was not applied and never will be: outcomeOf was called while the"
+                  + " write was still in flight, which cancels the write. It is safe to write again",
+              null);
+      case Outcome.UploadUnknown _ ->
+          throw new UnavailableException(
+              "the value was not written: the upload made no progress for too long and was aborted",
+              null);
+      case Outcome.UploadsOpen open ->
+          throw new OverloadedException(
+              "cannot start the upload: "
+                  + open.count()
+                  + " streams are being written in this group, which is the limit; try again later",
+              RETRY_AFTER);
+      default -> throw new KvException("internal error: unexpected outcome of a write: " + outcome);
+    };
   }
 
   /** The transaction must run again on a newer snapshot. */

@@ -358,7 +358,7 @@ public final class LeaderCache {
                     ELECTION_MILLIS + ANSWER_MILLIS)
                 .thenAccept(response -> {
                   if (response.answer().filter(PeerAnswer.Members::isFromLeader).isPresent()) {
-                    Optional<MembersReply> unusedToo = answered(voter, response);
+                    Optional<MembersReply> _ = answered(voter, response);
                   }
                 })
                 .thenCompose(ended -> pause)

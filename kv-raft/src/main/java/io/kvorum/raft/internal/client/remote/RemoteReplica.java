@@ -148,7 +148,7 @@ public final class RemoteReplica {
             .thenRun(() -> {
               if (isOpen.get()) {
                 useLater(use, isOpen);
-                CompletableFuture<ResultProto> unusedAnswer = send(use.get());
+                CompletableFuture<ResultProto> _ = send(use.get());
               }
             });
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client.txn;
 
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.TransactionInternals;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -19,40 +20,23 @@ import org.jspecify.annotations.Nullable;
 public record CurrentTransaction(
     StoreId store, TransactionAttempt transaction, @Nullable CurrentTransaction outer) {
 
-  private static final ThreadLocal<@Nullable CurrentTransaction> INNERMOST = new ThreadLocal<>();
+  private static final ScopedValue<Optional<CurrentTransaction>> INNERMOST = ScopedValue.newInstance();
 
   /** Runs a body in this thread. */
   public static <T extends @Nullable Object> T run(
       StoreId store, TransactionAttempt transaction, Function<Transaction, T> body) {
-    CurrentTransaction outer = INNERMOST.get();
-    INNERMOST.set(new CurrentTransaction(store, transaction, outer));
-    try {
-      return body.apply(transaction);
-    } finally {
-      if (outer == null) {
-        INNERMOST.remove();
-      } else {
-        INNERMOST.set(outer);
-      }
-    }
+    var current = Optional.of(new CurrentTransaction(store, transaction, innermost()));
+    return ScopedValue.where(INNERMOST, current).call(() -> body.apply(transaction));
   }
 
   /** Null if no body runs in this thread. */
   static @Nullable CurrentTransaction innermost() {
-    return INNERMOST.get();
+    return INNERMOST.orElse(Optional.empty()).orElse(null);
   }
 
   /** Makes a call as if no body ran in this thread. */
   public static long outside(LongSupplier call) {
-    CurrentTransaction body = INNERMOST.get();
-    INNERMOST.remove();
-    try {
-      return call.getAsLong();
-    } finally {
-      if (body != null) {
-        INNERMOST.set(body);
-      }
-    }
+    return ScopedValue.where(INNERMOST, Optional.empty()).call(call::getAsLong);
   }
 
   /**
@@ -62,7 +46,7 @@ public record CurrentTransaction(
    * @throws IllegalStateException if a body of this node runs in this thread
    */
   public static void refuseWrite(StoreId store, String call) {
-    for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
+    for (CurrentTransaction body = innermost(); body != null; body = body.outer) {
       if (body.store == store) {
         throw new IllegalStateException(
             call
@@ -80,7 +64,7 @@ public record CurrentTransaction(
 
   /** The innermost transaction of a store whose body runs in this thread; null if there is none. */
   public static @Nullable TransactionAttempt transactionOf(StoreId store) {
-    for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
+    for (CurrentTransaction body = innermost(); body != null; body = body.outer) {
       if (store.isCertainly(body.store)) {
         return body.transaction;
       }
@@ -90,7 +74,7 @@ public record CurrentTransaction(
 
   /** The store of a transaction; null if its body does not run in this thread. */
   static @Nullable StoreId storeOf(TransactionInternals transaction) {
-    for (CurrentTransaction body = INNERMOST.get(); body != null; body = body.outer) {
+    for (CurrentTransaction body = innermost(); body != null; body = body.outer) {
       if (body.transaction == transaction) {
         return body.store;
       }

@@ -83,12 +83,11 @@ public record KeySet(List<KeyRange> ranges) {
   }
 
   private static KeyRange keysOf(RecordedCommit.Change change) {
-    if (change instanceof RecordedCommit.Change.Put put) {
-      return KeyRange.only(put.key());
-    } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
-      return KeyRange.only(deleted.key());
-    }
-    return KeyRange.prefix(((RecordedCommit.Change.PrefixDeleted) change).prefix());
+    return switch (change) {
+    case RecordedCommit.Change.Put put -> KeyRange.only(put.key());
+    case RecordedCommit.Change.Deleted deleted -> KeyRange.only(deleted.key());
+    case RecordedCommit.Change.PrefixDeleted deleted -> KeyRange.prefix(deleted.prefix());
+    };
   }
 
   /** The keys of each group that holds some, by its name. */

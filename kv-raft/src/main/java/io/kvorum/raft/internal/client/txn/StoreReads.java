@@ -55,21 +55,14 @@ public final class StoreReads {
   private record Continuation(StoreId store, StoreReads reads) implements ListingReads.Body {
     @Override
     public <T extends @Nullable Object> T continueListing(Supplier<T> pages) {
-      if (reads.isInBodysThread() || reads.hasEnded) {
-        return pages.get();
-      }
-      Continuation outer = CONTINUED.get();
-      CONTINUED.set(this);
-      try {
-        return pages.get();
-      } finally {
-        CONTINUED.set(outer);
-      }
+      return reads.isInBodysThread() || reads.hasEnded
+          ? pages.get()
+          : ScopedValue.where(CONTINUED, this).call(pages::get);
     }
   }
 
-  /** Set while a thread reads a listing of another thread's body. */
-  private static final ThreadLocal<@Nullable Continuation> CONTINUED = new ThreadLocal<>();
+  /** Bound while a thread reads a listing of another thread's body. */
+  private static final ScopedValue<Continuation> CONTINUED = ScopedValue.newInstance();
 
   private final Thread bodysThread = Thread.currentThread();
   private final TransactionAttempt run;
@@ -123,9 +116,8 @@ public final class StoreReads {
 
   /* As ofCaller, for a further page of a listing, which any thread may read. */
   private static @Nullable StoreReads ofListing(StoreId store) {
-    Continuation continued = CONTINUED.get();
-    return continued != null && continued.store == store
-        ? continued.reads
+    return CONTINUED.isBound() && CONTINUED.get().store == store
+        ? CONTINUED.get().reads
         : ofCaller(store, DefaultRead.OPTIONS);
   }
 

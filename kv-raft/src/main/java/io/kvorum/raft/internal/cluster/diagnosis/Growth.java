@@ -150,12 +150,10 @@ record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
 
     private void add(RecordedCommit.Change change) {
       count++;
-      if (change instanceof RecordedCommit.Change.Put put) {
-        add(put.key());
-      } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
-        add(deleted.key());
-      } else if (change instanceof RecordedCommit.Change.PrefixDeleted delete) {
-        cleared.add(prefixOf(delete.prefix()));
+      switch (change) {
+      case RecordedCommit.Change.Put put -> add(put.key());
+      case RecordedCommit.Change.Deleted deleted -> add(deleted.key());
+      case RecordedCommit.Change.PrefixDeleted delete -> cleared.add(prefixOf(delete.prefix()));
       }
     }
 

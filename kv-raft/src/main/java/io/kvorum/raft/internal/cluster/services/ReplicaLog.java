@@ -132,7 +132,7 @@ final class ReplicaLog implements BackupSource {
 
   /** Holds a checkpoint of everything that this replica has applied by now. */
   private HeldCheckpoint checkpoint() {
-    Lineage unusedLineage = lineage();
+    Lineage _ = lineage();
     try {
       var _ = Blocking.join(state.machine().checkpoint(CHECKPOINT_TIMEOUT));
     } catch (CompletionException e) {

@@ -107,7 +107,7 @@ public final class TimeObservers {
               return complete(traced, result, error);
             },
             call.isDone() ? Runnable::run : callbacks);
-    CompletableFuture<?> unusedCancel =
+    CompletableFuture<?> _ =
         traced.handle((result, error) -> complete(call, result, error));
     return traced;
   }

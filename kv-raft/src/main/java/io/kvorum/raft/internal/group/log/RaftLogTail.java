@@ -67,7 +67,7 @@ public final class RaftLogTail {
     CodedInputStream in = record.newCodedInput();
     in.enableAliasing(true);
     try {
-      int unusedLength = in.readRawVarint32();
+      int _ = in.readRawVarint32();
       LogEntryProto entry = LogEntryProto.parseFrom(in);
       commands.accept(entry.getIndex(), entry.getStateMachineLogEntry().getLogData());
     } catch (IOException e) {

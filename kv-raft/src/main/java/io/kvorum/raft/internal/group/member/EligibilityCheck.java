@@ -332,7 +332,7 @@ public final class EligibilityCheck implements AutoCloseable {
               if (standing.outdatesAsker() && others.names().isEmpty()) {
                 failed.accept(olderCopyAlone(peer)); // it knows no member to catch up from
               } else {
-                HandshakeState unusedToo = note(peer, greeting, standing);
+                HandshakeState _ = note(peer, greeting, standing);
               }
             });
   }

@@ -139,24 +139,20 @@ final class EventReader implements CommitReader {
   }
 
   private static ByteBuffer id(RecordedCommit.Change change) {
-    if (change instanceof RecordedCommit.Change.Put put) {
-      return ByteBuffer.wrap(put.key());
-    } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
-      return ByteBuffer.wrap(deleted.key());
-    }
-    return ByteBuffer.wrap(((RecordedCommit.Change.PrefixDeleted) change).prefix());
+    return switch (change) {
+    case RecordedCommit.Change.Put put -> ByteBuffer.wrap(put.key());
+    case RecordedCommit.Change.Deleted deleted -> ByteBuffer.wrap(deleted.key());
+    case RecordedCommit.Change.PrefixDeleted deleted -> ByteBuffer.wrap(deleted.prefix());
+    };
   }
 
   private List<Change> changes(Collection<RecordedCommit.Change> recorded, long commitTs) {
     List<Change> changes = new ArrayList<>(recorded.size());
     for (RecordedCommit.Change change : recorded) {
-      if (change instanceof RecordedCommit.Change.Put put) {
-        changes.add(written(put, commitTs));
-      } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
-        changes.add(new Change.Delete(deleted.key()));
-      } else {
-        var prefix = (RecordedCommit.Change.PrefixDeleted) change;
-        changes.add(new Change.DeletePrefix(prefix.prefix(), prefix.excluded()));
+      switch (change) {
+      case RecordedCommit.Change.Put put -> changes.add(written(put, commitTs));
+      case RecordedCommit.Change.Deleted deleted -> changes.add(new Change.Delete(deleted.key()));
+      case RecordedCommit.Change.PrefixDeleted prefix -> changes.add(new Change.DeletePrefix(prefix.prefix(), prefix.excluded()));
       }
     }
     return changes;

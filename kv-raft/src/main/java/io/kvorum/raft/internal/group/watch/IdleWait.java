@@ -37,7 +37,7 @@ public final class IdleWait {
     if (untilProgress != ProgressTimer.NOTHING && !next.isDone()) {
       CompletableFuture<?> progress = now.progress().beyond(position, untilProgress);
       CompletableFuture<Void> _ = progress.thenRun(() -> next.complete(position));
-      CompletableFuture<Long> unusedEnd = next.whenComplete((ts, error) -> progress.cancel(false));
+      CompletableFuture<Long> _ = next.whenComplete((ts, error) -> progress.cancel(false));
     }
     return next;
   }

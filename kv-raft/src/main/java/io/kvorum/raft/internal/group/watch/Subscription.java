@@ -40,8 +40,8 @@ final class Subscription implements Flow.Subscription, Runnable {
   /** How many steps a turn takes before other subscriptions get their turns. */
   private static final int STEPS_PER_TURN = 256;
 
-  /** Set while a thread signals a refusal: an onError that subscribes again must not recurse. */
-  private static final ThreadLocal<Boolean> REFUSING = ThreadLocal.withInitial(() -> false);
+  /** Bound while a thread signals a refusal: an onError that subscribes again must not recurse. */
+  private static final ScopedValue<Boolean> REFUSING = ScopedValue.newInstance();
 
   private final LongFunction<CompletableFuture<Long>> whenApplied;
   private final Executor threads;
@@ -94,16 +94,11 @@ final class Subscription implements Flow.Subscription, Runnable {
     if (known != null) {
       signal(() -> known.onSubscribe(this));
     }
-    if (!isRefused || REFUSING.get()) {
+    if (!isRefused || REFUSING.isBound()) {
       queue();
       return;
     }
-    REFUSING.set(true);
-    try {
-      run();
-    } finally {
-      REFUSING.remove();
-    }
+    ScopedValue.where(REFUSING, true).run(this::run);
   }
 
   @Override

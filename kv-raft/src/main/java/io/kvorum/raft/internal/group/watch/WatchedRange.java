@@ -11,15 +11,15 @@ record WatchedRange(KeyRange range) {
 
   /** Whether a key of the range may have been changed. */
   boolean covers(Change change) {
-    if (change instanceof Change.Put put) {
-      return range.contains(put.key());
-    } else if (change instanceof Change.Deleted deleted) {
-      return range.contains(deleted.key());
-    }
-    Change.PrefixDeleted delete = (Change.PrefixDeleted) change;
-    byte[] excluded = delete.excluded();
-    return overlaps(KeyRange.prefix(delete.prefix()))
-        && (excluded == null || !liesWithin(KeyRange.prefix(excluded)));
+    return switch (change) {
+      case Change.Put put -> range.contains(put.key());
+      case Change.Deleted deleted -> range.contains(deleted.key());
+      case Change.PrefixDeleted delete -> {
+        byte[] excluded = delete.excluded();
+        yield overlaps(KeyRange.prefix(delete.prefix()))
+            && (excluded == null || !liesWithin(KeyRange.prefix(excluded)));
+      }
+    };
   }
 
   private boolean overlaps(KeyRange other) {

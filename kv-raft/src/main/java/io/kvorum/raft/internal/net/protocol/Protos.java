@@ -133,23 +133,21 @@ public final class Protos {
 
   private static EntryProto.Builder change(Change change) {
     EntryProto.Builder proto = EntryProto.newBuilder();
-    if (change instanceof Change.Put put) {
-      return proto
-          .setKey(bytes(put.key()))
-          .setValue(bytes(put.value()))
-          .setExpireAt(put.expireAt());
-    } else if (change instanceof Change.PutLarge large) {
-      return proto
-          .setKind(Kind.LARGE_VALUE)
-          .setKey(bytes(large.key()))
-          .setLargeLength(large.length())
-          .setExpireAt(large.expireAt());
-    } else if (change instanceof Change.Delete delete) {
-      return proto.setKind(Kind.DELETED).setKey(bytes(delete.key()));
-    }
-    Change.DeletePrefix prefix = (Change.DeletePrefix) change;
-    Optional.ofNullable(prefix.excludePrefix()).map(Protos::bytes).ifPresent(proto::setValue);
-    return proto.setKind(Kind.PREFIX_DELETED).setKey(bytes(prefix.prefix()));
+    return switch (change) {
+      case Change.Put put ->
+          proto.setKey(bytes(put.key())).setValue(bytes(put.value())).setExpireAt(put.expireAt());
+      case Change.PutLarge large ->
+          proto
+              .setKind(Kind.LARGE_VALUE)
+              .setKey(bytes(large.key()))
+              .setLargeLength(large.length())
+              .setExpireAt(large.expireAt());
+      case Change.Delete delete -> proto.setKind(Kind.DELETED).setKey(bytes(delete.key()));
+      case Change.DeletePrefix prefix -> {
+        Optional.ofNullable(prefix.excludePrefix()).map(Protos::bytes).ifPresent(proto::setValue);
+        yield proto.setKind(Kind.PREFIX_DELETED).setKey(bytes(prefix.prefix()));
+      }
+    };
   }
 
   private static Change change(EntryProto proto) {

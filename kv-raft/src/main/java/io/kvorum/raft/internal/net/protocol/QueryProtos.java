@@ -27,27 +27,26 @@ public final class QueryProtos {
   public static QueryProto query(KeyQuery query) {
     QueryProto.Builder proto = QueryProto.newBuilder().setReverse(query.reverse());
     query.ranges().forEach(range -> proto.addRanges(Protos.range(range)));
-    if (query instanceof KeyMerge merge) {
-      QueryProto.Merge.Builder kind = QueryProto.Merge.newBuilder().setIsIndex(merge.isIndex());
-      Arrays.stream(merge.prefixLengths()).forEach(kind::addPrefixLengths);
-      if (merge.after() != null) {
-        kind.setAfter(Protos.bytes(merge.after().bytes()));
+    switch (query) {
+      case KeyMerge merge -> {
+        QueryProto.Merge.Builder kind = QueryProto.Merge.newBuilder().setIsIndex(merge.isIndex());
+        Arrays.stream(merge.prefixLengths()).forEach(kind::addPrefixLengths);
+        if (merge.after() != null) {
+          kind.setAfter(Protos.bytes(merge.after().bytes()));
+        }
+        proto.setLimit(merge.limit()).setMerge(kind);
       }
-      return proto.setLimit(merge.limit()).setMerge(kind).build();
-    } else if (query instanceof KeyGroups groups) {
-      return proto
-          .setLimit(groups.limit())
-          .setGroups(
-              QueryProto.Groups.newBuilder()
-                  .setOffset(groups.offset())
-                  .setLength(groups.layout().length())
-                  .setHasNullMark(groups.layout().hasNullMark()))
-          .build();
+      case KeyGroups groups ->
+          proto
+              .setLimit(groups.limit())
+              .setGroups(
+                  QueryProto.Groups.newBuilder()
+                      .setOffset(groups.offset())
+                      .setLength(groups.layout().length())
+                      .setHasNullMark(groups.layout().hasNullMark()));
+      case KeyCount count -> proto.setLimit(count.limit()).setCount(QueryProto.Count.getDefaultInstance());
     }
-    return proto
-        .setLimit(((KeyCount) query).limit())
-        .setCount(QueryProto.Count.getDefaultInstance())
-        .build();
+    return proto.build();
   }
 
   /**

@@ -37,7 +37,7 @@ final class EventLoopShutdown {
 
   /* Netty is compiled without nests, so its anonymous classes are found only by their numbers. */
   private static void loadInnerClasses(Class<?> outer) {
-    Class<?>[] unusedMembers = outer.getDeclaredClasses();
+    Class<?>[] _ = outer.getDeclaredClasses();
     try {
       for (int number = 1; ; number++) {
         loadInnerClasses(

@@ -129,7 +129,7 @@ final class PeerLink {
       longRequests.add(transit);
       CompletableFuture<?> arrival =
           line.ask(request, Wire.encode(new Addressed(null, null, probe)));
-      var unused = arrival.whenComplete((result, error) -> longRequests.remove(transit));
+      var _ = arrival.whenComplete((result, error) -> longRequests.remove(transit));
       unused = answer.whenComplete((result, error) -> longBytes.addAndGet(-bytes));
     }
 

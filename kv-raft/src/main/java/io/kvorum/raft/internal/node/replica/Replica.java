@@ -170,7 +170,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     this.context = context;
     this.server = handle.server();
     this.links = handle.links();
-    AutoCloseable unusedLog =
+    AutoCloseable _ =
         opened.add(context.logs().add(server, state.machine().checkpointer()));
 
     Handshake handshake = newHandshake();

@@ -67,7 +67,7 @@ public final class RaftPort {
                     gates,
                     calls,
                     new Callers((request, caller) -> answer(request, caller, identity.history()))));
-    AutoCloseable unusedToo = opened.add(raft::close);
+    AutoCloseable _ = opened.add(raft::close);
     this.addresses = new AddressSources(raft::follow, context.scheduler());
     this.first =
         handle(

@@ -631,11 +631,11 @@ public final class ReplicaIdentity implements AdmissionState {
       }
       ReplicaIdentity read = new ReplicaIdentity(file, properties, Set.of());
       var _ = read.votesAbove();
-      Set<Incarnation> unusedToo = read.beganWith();
-      int unusedFounders = read.founders();
-      long unusedIndex = read.ownUpTo();
-      var unusedStarts = read.earlierStarts();
-      var unusedPosition = read.joinsBehind();
+      Set<Incarnation> _ = read.beganWith();
+      int _ = read.founders();
+      long _ = read.ownUpTo();
+      var _ = read.earlierStarts();
+      var _ = read.joinsBehind();
     } catch (IllegalArgumentException | CharacterCodingException e) {
       throw unreadable(file, e);
     }

@@ -159,7 +159,7 @@ public final class FeedCalls implements AutoCloseable {
       CompletableFuture<Long> reached = applied.awaitTimestamp(read.getValue());
       CompletableFuture<Long> _ =
           reached.whenComplete((ts, error) -> {
-            boolean unusedEnd = error == null ? end.complete(ts) : end.completeExceptionally(error);
+            boolean _ = error == null ? end.complete(ts) : end.completeExceptionally(error);
           });
       return scheduler
           .completeOnTimeout(end, 0L, waitNanos, TimeUnit.NANOSECONDS)

@@ -95,7 +95,7 @@ public final class TransactionRecovery {
     CompletableFuture<Void> _ =
         CompletableFuture.allOf(response.toArray(CompletableFuture<?>[]::new))
             .thenRun(() -> {
-              Object unusedEnd =
+              Object _ =
                   LockResolver.urgently(coordinator, new Request.Settled(id), deadline);
             });
   }

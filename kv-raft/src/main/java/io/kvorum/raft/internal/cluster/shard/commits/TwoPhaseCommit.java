@@ -392,7 +392,7 @@ final class TwoPhaseCommit {
             .thenAccept(reply -> {
               Outcome end = reply.outcomes().get(0);
               if (end instanceof Outcome.AlreadyCommitted committed) {
-                Object unusedTs = commitParticipants(committed.commitTs());
+                Object _ = commitParticipants(committed.commitTs());
               } else if (end instanceof Outcome.Aborted || end instanceof Outcome.AlreadyAborted) {
                 abort();
               }

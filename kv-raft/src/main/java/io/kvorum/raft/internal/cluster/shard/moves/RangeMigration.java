@@ -336,19 +336,22 @@ final class RangeMigration {
   }
 
   private void apply(Change change, long commitTs) {
-    if (change instanceof Change.Put put) {
-      largeChanges.remove(put.key());
+    switch (change) {
+    case Change.Put put -> {
+largeChanges.remove(put.key());
       add(Mutation.put(put.key(), put.value(), put.expireAt()), 1);
-    } else if (change instanceof Change.PutLarge put) {
-      largeChanges.put(put.key(), new LargeChange(commitTs, put.expireAt()));
-    } else if (change instanceof Change.Delete delete) {
-      largeChanges.remove(delete.key());
+}
+    case Change.PutLarge put -> largeChanges.put(put.key(), new LargeChange(commitTs, put.expireAt()));
+    case Change.Delete delete -> {
+largeChanges.remove(delete.key());
       add(Mutation.delete(delete.key()), 1);
-    } else if (change instanceof Change.DeletePrefix prefix) {
-      KeyRange gone = range.intersection(KeyRange.prefix(prefix.prefix()));
+}
+    case Change.DeletePrefix prefix -> {
+KeyRange gone = range.intersection(KeyRange.prefix(prefix.prefix()));
       largeChanges.keySet().removeIf(gone::contains);
       send(1);
       clear(to, gone, number, this::deadline);
+}
     }
   }
 
@@ -413,7 +416,7 @@ final class RangeMigration {
     Supplier<Deadline> deadline = () -> shard.scheduler().deadline(STEP);
     var _ = step(shard, Step.RECEIVE, range, number, after, deadline.get());
     clear(shard, range, number, deadline);
-    long unusedEnd = step(shard, Step.FORGET, range, number, after, deadline.get());
+    long _ = step(shard, Step.FORGET, range, number, after, deadline.get());
   }
 
   /* Deletes a group's keys in a range that it does not hold. */

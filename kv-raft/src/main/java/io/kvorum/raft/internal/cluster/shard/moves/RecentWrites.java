@@ -60,12 +60,18 @@ final class RecentWrites {
       for (RecordedCommit commit : page.commits()) {
         read = commit.commitTs();
         for (RecordedCommit.Change change : commit.changes()) {
-          if (change instanceof RecordedCommit.Change.Put put) {
-            latest.add(new Write(put.key(), read));
+          switch (change) {
+          case RecordedCommit.Change.Put put -> {
+latest.add(new Write(put.key(), read));
             keyBytes += put.key().length;
-          } else if (change instanceof RecordedCommit.Change.Deleted deleted) {
-            latest.add(new Write(deleted.key(), read));
+}
+          case RecordedCommit.Change.Deleted deleted -> {
+latest.add(new Write(deleted.key(), read));
             keyBytes += deleted.key().length;
+}
+          case RecordedCommit.Change.PrefixDeleted _ -> {
+
+}
           }
         }
         while (latest.size() > MAX_WRITES || keyBytes > MAX_KEY_BYTES) {

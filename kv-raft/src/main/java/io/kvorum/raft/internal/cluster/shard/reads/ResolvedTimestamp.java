@@ -51,7 +51,7 @@ final class ResolvedTimestamp {
     CompletableFuture<?>[] all = each.values().toArray(CompletableFuture<?>[]::new);
     CompletableFuture<Long> reached = CompletableFuture.allOf(all).thenApply(done -> ts);
     for (CompletableFuture<Long> one : each.values()) {
-      CompletableFuture<Long> unusedOne =
+      CompletableFuture<Long> _ =
           one.whenComplete((value, error) -> {
             if (error != null) { // the replica stops, so the others need not be waited for
               reached.completeExceptionally(CompletionCause.of(error));
@@ -61,7 +61,7 @@ final class ResolvedTimestamp {
     CompletableFuture<Void> _ =
         CompletableFuture.anyOf(all)
             .thenRun(() -> scheduler.later(TIMEOUT_NANOS, () -> hurry(each, ts)));
-    CompletableFuture<Long> unusedEnd =
+    CompletableFuture<Long> _ =
         reached.whenComplete((value, error) -> each.values().forEach(one -> one.cancel(false)));
     return reached;
   }
@@ -101,7 +101,7 @@ final class ResolvedTimestamp {
               shard.name(), response, (old, next) -> old.closedTs() > next.closedTs() ? old : next);
           wait.complete(ts);
         });
-    CompletableFuture<Long> unusedEnd = wait.whenComplete((value, error) -> readable.cancel(false));
+    CompletableFuture<Long> _ = wait.whenComplete((value, error) -> readable.cancel(false));
     return true;
   }
 }
