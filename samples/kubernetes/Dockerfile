@@ -6,4 +6,4 @@ COPY samples/kubernetes/archive.sh /app/archive.sh
 RUN sh /app/archive.sh
 ENV MALLOC_ARENA_MAX=1
 USER 1000
-CMD ["java", "--sun-misc-unsafe-memory-access=allow", "-XX:SharedArchiveFile=/app/notes.jsa", "-jar", "/app/notes/notes-1.jar"]
+CMD ["java", "--sun-misc-unsafe-memory-access=allow", "-XX:AOTCache=/app/notes.aot", "-Xlog:aot*=off", "-jar", "/app/notes/notes-1.jar"]

@@ -121,7 +121,8 @@ spec:
             - java
             - -XX:MaxRAMPercentage=35
             - -Djava.security.properties=/config/dns.properties
-            - -XX:SharedArchiveFile=/app/notes.jsa
+            - -XX:AOTCache=/app/notes.aot
+            - -Xlog:aot*=off # a cache that does not fit only slows the start
             - -XX:FreqInlineSize=50 # these two halve the compiler's work after a start
             - -XX:InlineSmallCode=1000
             - -jar

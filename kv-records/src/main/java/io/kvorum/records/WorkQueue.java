@@ -395,7 +395,8 @@ public final class WorkQueue<J> {
     Preconditions.notNull(handler, "handler");
     ReadOnlyKv.refuse(store.kv);
     PayloadReader<J> payloads = new PayloadReader<>(store, opened().codec(), opened().schema());
-    return new Workers(store, threads, isVirtual, attempt -> Job.run(store, hook, attempt, payloads, handler));
+    return new Workers(
+        store, threads, isVirtual, attempt -> Job.run(store, hook, attempt, payloads, handler));
   }
 
   /**

@@ -47,6 +47,9 @@ public @interface JobHandler {
    */
   String queue() default "";
 
-  /** How many jobs run at once in this process, from 1 to 1,024. The threads are virtual if {@code spring.threads.virtual.enabled} is set. */
+  /**
+   * How many jobs run at once in this process, from 1 to 1,024. The threads are virtual if {@code
+   * spring.threads.virtual.enabled} is set.
+   */
   int threads() default 4;
 }

@@ -87,7 +87,9 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
     isEnabled =
         Objects.requireNonNullElse(values.of(ENABLED, Boolean.class, "true and false"), true);
     isVirtual =
-        context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false);
+        context
+            .getEnvironment()
+            .getProperty("spring.threads.virtual.enabled", Boolean.class, false);
     grace = Objects.requireNonNullElse(values.duration(GRACE_PERIOD), Duration.ofSeconds(30));
     if (grace.isNegative() || grace.compareTo(Duration.ofDays(1)) > 0) {
       throw new InvalidArgumentException(
@@ -329,7 +331,8 @@ final class WorkerLifecycle implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private <J> Workers work(WorkQueue<J> queue, HandlerMethod handler) {
-    WorkQueue.Handler<J> body = observations == null ? handler::invoke : observations.observed(handler);
+    WorkQueue.Handler<J> body =
+        observations == null ? handler::invoke : observations.observed(handler);
     return isVirtual
         ? queue.workOnVirtualThreads(handler.threads(), body)
         : queue.work(handler.threads(), body);

@@ -7,10 +7,10 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.KvPage;
 import io.kvorum.api.ReplicatedKv;
-import tools.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.time.LocalDate;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.ObjectMapper;
 
 /** The code of the page about maps. */
 final class MapsGuide {

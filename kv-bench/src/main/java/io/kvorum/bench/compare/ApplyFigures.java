@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
-import tools.jackson.databind.JsonNode;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The saved results of {@link PagePart#APPLY}, as parts of the documents.

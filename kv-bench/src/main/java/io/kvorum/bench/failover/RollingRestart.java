@@ -76,7 +76,7 @@ final class RollingRestart implements AutoCloseable {
     long launched = System.nanoTime();
     launch(id);
     node(id).awaitReady();
-    unused = ask(id, "FIRST-PUT");
+    var _ = ask(id, "FIRST-PUT");
     double firstPutMillis = (System.nanoTime() - launched) / 1e6;
     serve(id);
     TimeUnit.MILLISECONDS.sleep(AFTER_START_MILLIS);

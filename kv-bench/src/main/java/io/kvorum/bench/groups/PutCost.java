@@ -50,7 +50,7 @@ record PutCost(int perGroup, Busiest three, Busiest six) {
       if (schedule.warmup() > 0) {
         SharedRound _ =
             nodes.run(LoadCase.closed(Workload.PUT, count), count * schedule.warmup() / 2, null);
-        unused = nodes.run(load, schedule.warmup(), null);
+        var _ = nodes.run(load, schedule.warmup(), null);
       }
       NodeProcesses.Used before = nodes.used();
       RoundResult result = nodes.run(load, schedule.rounds() * schedule.seconds(), null).sum();

@@ -66,7 +66,8 @@ public final class ShellCommand implements Callable<Integer> {
     var _ = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {
-        return StandardInput.asScript(script -> run(commands, () -> piped(script, commands.getOut()), script));
+        return StandardInput.asScript(
+            script -> run(commands, () -> piped(script, commands.getOut()), script));
       }
       DefaultParser parser = new DefaultParser();
       parser.setEscapeChars(null); // a backslash in a key is taken literally

@@ -37,7 +37,7 @@ public final class AssumedWrites {
     // Nothing has changed since now: this only refuses bad keys and values.
     RaftBatch.Conflict _ =
         batch.firstConflict(transaction.mutations(), transaction.readKeys(), now, now);
-    unused = batch.firstConflict(transaction.assumed(), List.of(), now, now);
+    var _ = batch.firstConflict(transaction.assumed(), List.of(), now, now);
     for (Mutation write : transaction.assumed()) {
       if (!holds(batch, write, now)) {
         return new RaftBatch.Conflict(ConflictKind.READ, write.key());

@@ -42,20 +42,21 @@ public sealed interface TransactionState {
   static byte[] encode(TransactionState state) {
     TransactionRecordProto.Builder proto = TransactionRecordProto.newBuilder();
     switch (state) {
-    case Prepared prepared -> proto.setPrepared(
-          PreparedProto.newBuilder()
-              .setPreparedTs(prepared.preparedTs())
-              .setExpireAt(prepared.expireAt())
-              .setLifeMillis(prepared.lifeMillis())
-              .setPrepare(RequestEncoder.toProto(prepared.prepare())));
-    case Ended ended -> {
-proto.addAllParticipants(ended.participants());
-      if (ended.isCommitted()) {
-        proto.setCommittedTs(ended.ts());
-      } else {
-        proto.setAbortedTs(ended.ts());
+      case Prepared prepared ->
+          proto.setPrepared(
+              PreparedProto.newBuilder()
+                  .setPreparedTs(prepared.preparedTs())
+                  .setExpireAt(prepared.expireAt())
+                  .setLifeMillis(prepared.lifeMillis())
+                  .setPrepare(RequestEncoder.toProto(prepared.prepare())));
+      case Ended ended -> {
+        proto.addAllParticipants(ended.participants());
+        if (ended.isCommitted()) {
+          proto.setCommittedTs(ended.ts());
+        } else {
+          proto.setAbortedTs(ended.ts());
+        }
       }
-}
     }
     return proto.build().toByteArray();
   }

@@ -63,7 +63,9 @@ final class ResidentMemoryChild {
     KvNode.Builder set(KvNode.Builder builder) {
       StoreOptions options =
           StoreOptions.defaults().withMaxValueBytes(maxValueBytes).withMemoryBudget(budget);
-      return this == NONE ? builder : builder.storeOptions(options).maxInFlight(1_024, inFlightBytes);
+      return this == NONE
+          ? builder
+          : builder.storeOptions(options).maxInFlight(1_024, inFlightBytes);
     }
   }
 
@@ -131,7 +133,9 @@ final class ResidentMemoryChild {
       byte[] value = new byte[bytes];
       new Random(first).nextBytes(value);
       List<byte[]> keys =
-          IntStream.range(first, first + together).mapToObj(i -> ("large/" + i).getBytes(UTF_8)).toList();
+          IntStream.range(first, first + together)
+              .mapToObj(i -> ("large/" + i).getBytes(UTF_8))
+              .toList();
       try {
         kv.write(keys.stream().<Mutation>map(key -> Mutation.put(key, value)).toList());
       } catch (InvalidArgumentException _) {

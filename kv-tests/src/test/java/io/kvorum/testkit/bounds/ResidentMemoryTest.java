@@ -242,7 +242,8 @@ final class ResidentMemoryTest {
     }
   }
 
-  private record WithPrefix(Hosts hosts, Function<String, List<String>> prefix, String options) implements Hosts {
+  private record WithPrefix(Hosts hosts, Function<String, List<String>> prefix, String options)
+      implements Hosts {
     @Override
     public SortedMap<String, String> addresses() {
       return hosts.addresses();
@@ -250,7 +251,8 @@ final class ResidentMemoryTest {
 
     @Override
     public List<String> commandPrefix(String id) {
-      return Stream.concat(prefix.apply(id).stream(), Stream.of("env", "_JAVA_OPTIONS=" + options)).toList();
+      return Stream.concat(prefix.apply(id).stream(), Stream.of("env", "_JAVA_OPTIONS=" + options))
+          .toList();
     }
 
     @Override

@@ -24,8 +24,8 @@ final class VirtualWorkersTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private static void enqueue(ReplicatedKv kv, WorkQueue<Task> queue, int count) {
-    kv.transact(tx ->
-        IntStream.range(0, count).mapToObj(i -> queue.in(tx).enqueue(new Task(i))).toList());
+    kv.transact(
+        tx -> IntStream.range(0, count).mapToObj(i -> queue.in(tx).enqueue(new Task(i))).toList());
   }
 
   @Test

@@ -1,22 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.format;
 
-import tools.jackson.core.json.JsonFactory;
-import tools.jackson.core.JsonParser;
-import io.kvorum.records.internal.Json;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.ObjectReadContext;
-import tools.jackson.core.StreamReadFeature;
-import tools.jackson.core.exc.JacksonIOException;
-import tools.jackson.core.JsonToken;
-import tools.jackson.core.StreamReadConstraints;
-import tools.jackson.core.exc.StreamConstraintsException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Field;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.records.internal.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -25,6 +16,15 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Entries as JSON objects: one a line, or however else they are laid out, in an array too. One
@@ -73,7 +73,8 @@ public final class JsonLines {
     this.reading = reading;
   }
 
-  private static JsonParser parser(BufferedReader in, int maxValueBytes, boolean refusesRepeatedNames) {
+  private static JsonParser parser(
+      BufferedReader in, int maxValueBytes, boolean refusesRepeatedNames) {
     return JsonFactory.builder()
         .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES) // the names of a map would stay
         .configure(StreamReadFeature.STRICT_DUPLICATE_DETECTION, refusesRepeatedNames)
@@ -135,7 +136,12 @@ public final class JsonLines {
   }
 
   /** Lends a parser, and names the line of its failure. */
-  public static void parse(BufferedReader in, String file, int maxValueBytes, boolean refusesRepeatedNames, Visitor visitor)
+  public static void parse(
+      BufferedReader in,
+      String file,
+      int maxValueBytes,
+      boolean refusesRepeatedNames,
+      Visitor visitor)
       throws IOException {
     try (JsonParser parser = parser(in, maxValueBytes, refusesRepeatedNames)) {
       try {

@@ -4,8 +4,6 @@ package io.kvorum.cli.transfer.rows;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.Progress;
@@ -47,6 +45,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Reads the rows of a table from a file. An error in a cell is noted in its row; an error in the

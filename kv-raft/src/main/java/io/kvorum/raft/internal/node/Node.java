@@ -154,8 +154,8 @@ public final class Node<E extends NodeExtension> {
   void abandon(Throwable failure) {
     Closer threads = new Closer();
     AutoCloseable _ = threads.add(this::finishCallbacks);
-    unused = threads.add(context.answerers()::shutdownNow);
-    unused = threads.add(context.blobRepair());
+    var _ = threads.add(context.answerers()::shutdownNow);
+    var _ = threads.add(context.blobRepair());
     threads.undo(failure);
   }
 

@@ -9,8 +9,8 @@ import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
-import java.util.Iterator;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -551,7 +551,9 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
             if (!isRunning()) { // Ratis has put the newest term into it
               throw new IllegalStateException("this replica is no longer the leader");
             }
-            return part.toBuilder().setServerRequest(services().stamp(part.getServerRequest())).build();
+            return part.toBuilder()
+                .setServerRequest(services().stamp(part.getServerRequest()))
+                .build();
           }
         };
   }

@@ -36,7 +36,8 @@ public final class CallThreads implements UserCode {
   public static final int MOST = 1_024;
 
   /* Bound while the thread is in together(). */
-  private static final ScopedValue<Map<CallThreads, List<Runnable>>> GATHERED = ScopedValue.newInstance();
+  private static final ScopedValue<Map<CallThreads, List<Runnable>>> GATHERED =
+      ScopedValue.newInstance();
 
   /** Stands for the node or client, and keeps none of its memory alive. */
   public final Object owner = new Object();

@@ -3,8 +3,6 @@ package io.kvorum.records.internal.schema;
 
 import static java.util.Objects.requireNonNull;
 
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.records.internal.FieldValues;
@@ -22,6 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Converts between a Java type of this version of the application and JSON trees. Immutable. */
 public sealed interface Binding {

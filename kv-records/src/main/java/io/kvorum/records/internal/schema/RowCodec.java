@@ -3,13 +3,13 @@ package io.kvorum.records.internal.schema;
 
 import static java.util.Objects.requireNonNull;
 
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
 import io.kvorum.api.Codec;
 import io.kvorum.records.internal.FieldValues;
 import io.kvorum.records.internal.Json;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
 
 /** The JSON of a table's rows or a queue's payloads, for one version of their record type. */
 public record RowCodec<R>(

@@ -29,8 +29,10 @@ public final class WriteResults {
     return switch (outcome) {
       case Outcome.Committed committed -> new Commit(committed.commitTs(), position);
       case Outcome.Updated updated -> new Commit(updated.commitTs(), position);
-      case Outcome.Invalid invalid -> throw new InvalidArgumentException(KeyText.inRefusal(invalid.why()));
-      case Outcome.Conflict conflict -> throw new WriteConflictException(conflict.kind(), conflict.key());
+      case Outcome.Invalid invalid ->
+          throw new InvalidArgumentException(KeyText.inRefusal(invalid.why()));
+      case Outcome.Conflict conflict ->
+          throw new WriteConflictException(conflict.kind(), conflict.key());
       case Outcome.Locked locked -> throw new KeyLockedException(locked.key());
       case Outcome.NotHeld _ -> throw WrongShardException.forCaller();
       case Outcome.StartTooOld old -> throw new StartTooOldException(old.oldest());

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 public record CurrentTransaction(
     StoreId store, TransactionAttempt transaction, @Nullable CurrentTransaction outer) {
 
-  private static final ScopedValue<Optional<CurrentTransaction>> INNERMOST = ScopedValue.newInstance();
+  private static final ScopedValue<Optional<CurrentTransaction>> INNERMOST =
+      ScopedValue.newInstance();
 
   /** Runs a body in this thread. */
   public static <T extends @Nullable Object> T run(

@@ -84,9 +84,9 @@ public record KeySet(List<KeyRange> ranges) {
 
   private static KeyRange keysOf(RecordedCommit.Change change) {
     return switch (change) {
-    case RecordedCommit.Change.Put put -> KeyRange.only(put.key());
-    case RecordedCommit.Change.Deleted deleted -> KeyRange.only(deleted.key());
-    case RecordedCommit.Change.PrefixDeleted deleted -> KeyRange.prefix(deleted.prefix());
+      case RecordedCommit.Change.Put put -> KeyRange.only(put.key());
+      case RecordedCommit.Change.Deleted deleted -> KeyRange.only(deleted.key());
+      case RecordedCommit.Change.PrefixDeleted deleted -> KeyRange.prefix(deleted.prefix());
     };
   }
 

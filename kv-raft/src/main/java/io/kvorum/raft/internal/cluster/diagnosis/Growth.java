@@ -151,9 +151,9 @@ record Growth(ByteString prefix, long keys, long bytes, boolean isPart) {
     private void add(RecordedCommit.Change change) {
       count++;
       switch (change) {
-      case RecordedCommit.Change.Put put -> add(put.key());
-      case RecordedCommit.Change.Deleted deleted -> add(deleted.key());
-      case RecordedCommit.Change.PrefixDeleted delete -> cleared.add(prefixOf(delete.prefix()));
+        case RecordedCommit.Change.Put put -> add(put.key());
+        case RecordedCommit.Change.Deleted deleted -> add(deleted.key());
+        case RecordedCommit.Change.PrefixDeleted delete -> cleared.add(prefixOf(delete.prefix()));
       }
     }
 

@@ -107,8 +107,7 @@ public final class TimeObservers {
               return complete(traced, result, error);
             },
             call.isDone() ? Runnable::run : callbacks);
-    CompletableFuture<?> _ =
-        traced.handle((result, error) -> complete(call, result, error));
+    CompletableFuture<?> _ = traced.handle((result, error) -> complete(call, result, error));
     return traced;
   }
 

@@ -140,9 +140,9 @@ final class EventReader implements CommitReader {
 
   private static ByteBuffer id(RecordedCommit.Change change) {
     return switch (change) {
-    case RecordedCommit.Change.Put put -> ByteBuffer.wrap(put.key());
-    case RecordedCommit.Change.Deleted deleted -> ByteBuffer.wrap(deleted.key());
-    case RecordedCommit.Change.PrefixDeleted deleted -> ByteBuffer.wrap(deleted.prefix());
+      case RecordedCommit.Change.Put put -> ByteBuffer.wrap(put.key());
+      case RecordedCommit.Change.Deleted deleted -> ByteBuffer.wrap(deleted.key());
+      case RecordedCommit.Change.PrefixDeleted deleted -> ByteBuffer.wrap(deleted.prefix());
     };
   }
 
@@ -150,9 +150,10 @@ final class EventReader implements CommitReader {
     List<Change> changes = new ArrayList<>(recorded.size());
     for (RecordedCommit.Change change : recorded) {
       switch (change) {
-      case RecordedCommit.Change.Put put -> changes.add(written(put, commitTs));
-      case RecordedCommit.Change.Deleted deleted -> changes.add(new Change.Delete(deleted.key()));
-      case RecordedCommit.Change.PrefixDeleted prefix -> changes.add(new Change.DeletePrefix(prefix.prefix(), prefix.excluded()));
+        case RecordedCommit.Change.Put put -> changes.add(written(put, commitTs));
+        case RecordedCommit.Change.Deleted deleted -> changes.add(new Change.Delete(deleted.key()));
+        case RecordedCommit.Change.PrefixDeleted prefix ->
+            changes.add(new Change.DeletePrefix(prefix.prefix(), prefix.excluded()));
       }
     }
     return changes;

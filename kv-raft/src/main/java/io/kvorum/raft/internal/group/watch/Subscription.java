@@ -98,7 +98,7 @@ final class Subscription implements Flow.Subscription, Runnable {
       queue();
       return;
     }
-    ScopedValue.where(REFUSING, true).run(this::run);
+    ScopedValue.where(REFUSING, true).run(this);
   }
 
   @Override

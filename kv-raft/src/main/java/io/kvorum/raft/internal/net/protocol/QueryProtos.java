@@ -44,7 +44,8 @@ public final class QueryProtos {
                       .setOffset(groups.offset())
                       .setLength(groups.layout().length())
                       .setHasNullMark(groups.layout().hasNullMark()));
-      case KeyCount count -> proto.setLimit(count.limit()).setCount(QueryProto.Count.getDefaultInstance());
+      case KeyCount count ->
+          proto.setLimit(count.limit()).setCount(QueryProto.Count.getDefaultInstance());
     }
     return proto.build();
   }

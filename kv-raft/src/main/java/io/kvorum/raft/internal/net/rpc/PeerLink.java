@@ -130,7 +130,7 @@ final class PeerLink {
       CompletableFuture<?> arrival =
           line.ask(request, Wire.encode(new Addressed(null, null, probe)));
       var _ = arrival.whenComplete((result, error) -> longRequests.remove(transit));
-      unused = answer.whenComplete((result, error) -> longBytes.addAndGet(-bytes));
+      var _ = answer.whenComplete((result, error) -> longBytes.addAndGet(-bytes));
     }
 
     void answered() {

@@ -170,8 +170,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     this.context = context;
     this.server = handle.server();
     this.links = handle.links();
-    AutoCloseable _ =
-        opened.add(context.logs().add(server, state.machine().checkpointer()));
+    AutoCloseable _ = opened.add(context.logs().add(server, state.machine().checkpointer()));
 
     Handshake handshake = newHandshake();
     this.writeSide = new WriteSide(context, state, handle, owner, opened);

@@ -31,8 +31,8 @@ import java.util.Optional;
  *
  * <p>A default budget shrinks to the room beside the heap of a small container. Then the writes in
  * flight give way first. Next the parts on the heap leave the budget, since the heap has its room
- * already. Last, the longest value and write shrink. The longest entry stays, so such a replica can still
- * follow any other.
+ * already. Last, the longest value and write shrink. The longest entry stays, so such a replica can
+ * still follow any other.
  */
 public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {

@@ -84,7 +84,11 @@ final class MemoryShortageTest {
       group.add("n" + i + "=127.0.0.1:" + ReservedPort.next());
     }
     try (KvNode node =
-        KvNode.builder().dataDir(Path.of(arguments[0])).peer("n1").group(group.toString()).start()) {
+        KvNode.builder()
+            .dataDir(Path.of(arguments[0]))
+            .peer("n1")
+            .group(group.toString())
+            .start()) {
       int mib = 16;
       while (!takes(node, mib)) {
         mib /= 2;

@@ -95,8 +95,7 @@ public final class TransactionRecovery {
     CompletableFuture<Void> _ =
         CompletableFuture.allOf(response.toArray(CompletableFuture<?>[]::new))
             .thenRun(() -> {
-              Object _ =
-                  LockResolver.urgently(coordinator, new Request.Settled(id), deadline);
+              Object _ = LockResolver.urgently(coordinator, new Request.Settled(id), deadline);
             });
   }
 

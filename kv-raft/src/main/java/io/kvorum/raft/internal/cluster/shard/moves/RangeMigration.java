@@ -337,21 +337,22 @@ final class RangeMigration {
 
   private void apply(Change change, long commitTs) {
     switch (change) {
-    case Change.Put put -> {
-largeChanges.remove(put.key());
-      add(Mutation.put(put.key(), put.value(), put.expireAt()), 1);
-}
-    case Change.PutLarge put -> largeChanges.put(put.key(), new LargeChange(commitTs, put.expireAt()));
-    case Change.Delete delete -> {
-largeChanges.remove(delete.key());
-      add(Mutation.delete(delete.key()), 1);
-}
-    case Change.DeletePrefix prefix -> {
-KeyRange gone = range.intersection(KeyRange.prefix(prefix.prefix()));
-      largeChanges.keySet().removeIf(gone::contains);
-      send(1);
-      clear(to, gone, number, this::deadline);
-}
+      case Change.Put put -> {
+        largeChanges.remove(put.key());
+        add(Mutation.put(put.key(), put.value(), put.expireAt()), 1);
+      }
+      case Change.PutLarge put ->
+          largeChanges.put(put.key(), new LargeChange(commitTs, put.expireAt()));
+      case Change.Delete delete -> {
+        largeChanges.remove(delete.key());
+        add(Mutation.delete(delete.key()), 1);
+      }
+      case Change.DeletePrefix prefix -> {
+        KeyRange gone = range.intersection(KeyRange.prefix(prefix.prefix()));
+        largeChanges.keySet().removeIf(gone::contains);
+        send(1);
+        clear(to, gone, number, this::deadline);
+      }
     }
   }
 

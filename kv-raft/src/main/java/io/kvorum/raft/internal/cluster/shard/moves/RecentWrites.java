@@ -61,17 +61,15 @@ final class RecentWrites {
         read = commit.commitTs();
         for (RecordedCommit.Change change : commit.changes()) {
           switch (change) {
-          case RecordedCommit.Change.Put put -> {
-latest.add(new Write(put.key(), read));
-            keyBytes += put.key().length;
-}
-          case RecordedCommit.Change.Deleted deleted -> {
-latest.add(new Write(deleted.key(), read));
-            keyBytes += deleted.key().length;
-}
-          case RecordedCommit.Change.PrefixDeleted _ -> {
-
-}
+            case RecordedCommit.Change.Put put -> {
+              latest.add(new Write(put.key(), read));
+              keyBytes += put.key().length;
+            }
+            case RecordedCommit.Change.Deleted deleted -> {
+              latest.add(new Write(deleted.key(), read));
+              keyBytes += deleted.key().length;
+            }
+            case RecordedCommit.Change.PrefixDeleted _ -> {}
           }
         }
         while (latest.size() > MAX_WRITES || keyBytes > MAX_KEY_BYTES) {
