@@ -56,6 +56,21 @@ class ReadmeTest {
     }
   }
 
+  /* The README's class path has the logger's settings of the kv command. */
+  @Test
+  @Tag("slow")
+  void withItsOptionsTheProgramPrintsOneLine() throws Exception {
+    String options = Files.readString(README).split("```\njava ", -1)[1].split(" \\\\", -1)[0];
+    Path settings = Path.of("../kv-cli/src/main/resources/logback.xml").toAbsolutePath();
+    String source = Files.writeString(folder.resolve("Hello.java"), code(1)).toString();
+    List<String> command = new ArrayList<>(java(source, "-Dlogback.configurationFile=" + settings));
+    command.removeIf(option -> option.startsWith("--"));
+    command.addAll(1, List.of(options.split(" ", -1)));
+
+    assertThat(run(command)).containsExactly("mailed Order[id=1, customer=ann]");
+    assertThat(folder.resolve("out")).content().doesNotContain("restricted", "sun.misc.Unsafe");
+  }
+
   @Test
   void theDependenciesNameEachModuleThatTheProgramImports() throws Exception {
     List<String> imported =

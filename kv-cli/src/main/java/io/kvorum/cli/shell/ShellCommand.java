@@ -66,8 +66,9 @@ public final class ShellCommand implements Callable<Integer> {
     var _ = keySpace.arguments(); // refuses bad options now
     try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
       if (terminal.getType().startsWith(TYPE_DUMB)) {
-        return StandardInput.asScript(
-            script -> run(commands, () -> piped(script, commands.getOut()), script));
+        StandardInput script = new StandardInput();
+        return script.runScript(
+            () -> run(commands, () -> piped(script, commands.getOut()), script));
       }
       DefaultParser parser = new DefaultParser();
       parser.setEscapeChars(null); // a backslash in a key is taken literally

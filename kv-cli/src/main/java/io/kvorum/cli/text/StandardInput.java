@@ -4,7 +4,6 @@ package io.kvorum.cli.text;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +19,9 @@ public final class StandardInput {
   private @Nullable String unread;
   private long lineNumber;
 
-  private StandardInput() {}
-
-  /** Runs a script, whose confirmations read from the same input, and returns its exit code. */
-  public static int asScript(ToIntFunction<StandardInput> script) {
-    StandardInput input = new StandardInput();
-    return ScopedValue.where(SCRIPT, input).call(() -> script.applyAsInt(input));
+  /** Runs a script, whose confirmations read from this input too, and returns its exit code. */
+  public int runScript(ScopedValue.CallableOp<Integer, IOException> script) throws IOException {
+    return ScopedValue.where(SCRIPT, this).call(script);
   }
 
   /**
