@@ -18,7 +18,6 @@ import io.kvorum.bench.jmh.RunFolders;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.PeerStart;
 import io.kvorum.bench.peer.Place;
-import io.kvorum.bench.tls.SelfSigned;
 import io.kvorum.bench.tpcc.Scale;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
@@ -79,8 +78,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-tls. With only tpcc, tatp, lists and cold workloads, the default"
-              + " is kvorum and postgres, for the last three also local-sync. --earlier adds the twin"
+              + " those before kvorum-client. With only tpcc, tatp and cold workloads, the default"
+              + " is kvorum and postgres, for the last two also local-sync. --earlier adds the twin"
               + " of the first one: earlier-sync for kvorum, earlier-local for local-sync, and"
               + " kvorum-earlier for kvorum-nowal.")
   private List<PeerSystem> wanted =
@@ -330,9 +329,6 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     int count = hasClient ? replicas + 1 : replicas;
     List<Integer> ports = FreePorts.choose(2 * replicas);
     DelayedHosts hosts = DelayedHosts.create(program, delays(), count);
-    if (system == PeerSystem.KVORUM_TLS) {
-      SelfSigned.write(own, hosts.addresses());
-    }
     List<PeerProcess> processes = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String name = i < replicas ? "n" + (i + 1) : "client";

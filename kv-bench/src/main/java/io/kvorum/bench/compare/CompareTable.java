@@ -37,9 +37,6 @@ final class CompareTable {
         rates.add(system.of(load).map(CompareTable::rate).orElse("-"));
         ratios.add(ratio(report, system, load));
       }
-      if (rates.get(0).length() > NAME_WIDTH && load.list() != null) {
-        table.append(rates.set(0, "")).append('\n');
-      }
       line(table, rates);
       if (report.systems().size() > 1) {
         line(table, ratios);

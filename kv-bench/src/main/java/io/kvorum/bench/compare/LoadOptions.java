@@ -4,7 +4,6 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.CheckedOptions;
-import io.kvorum.bench.lists.ListCase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,7 +41,7 @@ final class LoadOptions extends CheckedOptions {
       defaultValue = "1,16,64,256,1024",
       description =
           "Closed loop, with so many requests under way. Default: 1,16,64,256,1024;"
-              + " for tpcc, 8 terminals; for tatp, 18; for the cold workloads, 1 to 64. The lists always have one.")
+              + " for tpcc, 8 terminals; for tatp, 18; for the cold workloads, 1 to 64.")
   private List<Integer> inFlight = List.of();
 
   @Option(
@@ -59,7 +58,7 @@ final class LoadOptions extends CheckedOptions {
       paramLabel = "N",
       defaultValue = "100000",
       description =
-          "Keys that are loaded first, or rows of the lists and the cold workloads. Default: 100000.")
+          "Keys that are loaded first, or rows of the cold workloads. Default: 100000.")
   private int keys;
 
   @Option(
@@ -108,9 +107,6 @@ final class LoadOptions extends CheckedOptions {
     check(
         rates.isEmpty() || workloads.stream().noneMatch(Workload::isJobs),
         "the job workloads take --in-flight, the number of workers, and no --rates");
-    check(
-        rates.isEmpty() || !workloads.contains(Workload.LISTS),
-        "lists has one caller, and no --rates");
     for (LoadCase load : cases()) {
       if (load.workload().hasTerminals()) {
         check(
@@ -134,10 +130,6 @@ final class LoadOptions extends CheckedOptions {
   List<LoadCase> cases() {
     List<LoadCase> cases = new ArrayList<>();
     for (Workload workload : workloads.stream().distinct().toList()) {
-      if (workload == Workload.LISTS) {
-        ListCase.ALL.forEach(list -> cases.add(LoadCase.of(list)));
-        continue;
-      }
       Stream<LoadCase> loads =
           rates.isEmpty()
               ? callers(workload).stream().distinct().map(n -> LoadCase.closed(workload, n))

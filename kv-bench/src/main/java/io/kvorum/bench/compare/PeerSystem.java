@@ -6,7 +6,6 @@ import io.kvorum.bench.peer.kvorum.KvorumGroups;
 import io.kvorum.bench.peer.kvorum.KvorumLocal;
 import io.kvorum.bench.peer.kvorum.KvorumPlain;
 import io.kvorum.bench.peer.kvorum.KvorumSharded;
-import io.kvorum.bench.peer.kvorum.KvorumTls;
 import io.kvorum.bench.peer.kvorum.KvorumWithClient;
 import io.kvorum.bench.peer.postgres.Postgres;
 import io.kvorum.bench.tpcc.Scale;
@@ -20,7 +19,6 @@ enum PeerSystem {
   KVORUM_GROUPS("kvorum-groups", null, KvorumGroups.class.getName(), null),
   RHEAKV("rheakv", "rheakv", "io.kvorum.bench.peer.rheakv.RheaKv", null),
   ETCD("etcd", "etcd", "io.kvorum.bench.peer.etcd.Etcd", "etcd"),
-  KVORUM_TLS("kvorum-tls", null, KvorumTls.class.getName(), null),
   KVORUM_CLIENT("kvorum-client", null, KvorumWithClient.class.getName(), null),
   POSTGRES("postgres", null, Postgres.class.getName(), "setpriv"),
   KVORUM_EARLIER("kvorum-earlier", null, KvorumPlain.Nowal.class.getName(), null),
@@ -70,7 +68,7 @@ enum PeerSystem {
 
   /** Whether the system is measured when none is named. */
   boolean isDefault() {
-    return compareTo(KVORUM_TLS) < 0;
+    return compareTo(KVORUM_CLIENT) < 0;
   }
 
   /** Whether all calls come from one more process, which is no replica. */
@@ -85,7 +83,7 @@ enum PeerSystem {
       case KVORUM_LOCAL, LOCAL_SYNC -> true;
       case KVORUM_SHARDED -> workload.isTpcc();
       case KVORUM_CLIENT -> !workload.isTpcc();
-      default -> isEarlier() && workload != Workload.LISTS;
+      default -> isEarlier();
     };
   }
 

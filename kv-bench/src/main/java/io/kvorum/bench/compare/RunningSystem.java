@@ -85,9 +85,6 @@ final class RunningSystem implements AutoCloseable {
       if (tables.stream().anyMatch(Workload::isTatp)) {
         var _ = loader(Workload.TATP).loadTables(Workload.TATP);
       }
-      if (tables.contains(Workload.LISTS)) {
-        var _ = loader(Workload.LISTS).loadTables(Workload.LISTS);
-      }
       if (tables.stream().anyMatch(Workload::isCold)) {
         var _ = loader(Workload.COLD_GET).loadTables(Workload.COLD_GET);
       }
@@ -220,9 +217,6 @@ final class RunningSystem implements AutoCloseable {
     if (hosts.delays().slowsReads()) {
       costs.put(Cost.SLOW_READS, 100.0 * reads.count() / result.operations());
       costs.put(Cost.READ_DELAY, 1e3 * reads.meanMillis());
-    }
-    if (load.workload() == Workload.LISTS) {
-      costs.clear(); // they would include the writes and the checks
     }
     costs.values().removeIf(cost -> !Double.isFinite(cost));
     return new Measured(result, costs, packets, fsyncs, disturbance);

@@ -37,8 +37,6 @@ public enum Access {
   TATP(true),
   /** The reads of {@link Target#openRegister}. */
   TATP_READ(false),
-  /** See {@link Target#openBlog}. Only its reads are measured. */
-  LISTS(false),
   /** See {@link Target#openArchive}. */
   COLD(true),
   /** The reads of {@link Target#openArchive}. */

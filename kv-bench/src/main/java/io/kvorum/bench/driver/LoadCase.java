@@ -2,7 +2,6 @@
 package io.kvorum.bench.driver;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.kvorum.bench.lists.ListCase;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,31 +12,24 @@ import org.jspecify.annotations.Nullable;
  * @param perSecond open loop: how many requests are due in a second; 0 for a closed loop
  * @param firstCaller in a part of a {@link SharedRound}, the callers of all earlier parts;
  *     otherwise 0
- * @param list of {@link Workload#LISTS}; otherwise null
  */
 public record LoadCase(
     Workload workload,
     int inFlight,
     int perSecond,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int firstCaller,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ListCase list) {
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int firstCaller) {
 
   /** The limit of requests under way in an open loop. */
   private static final int OPEN_IN_FLIGHT = 1_024;
 
   /** A whole case. */
   public LoadCase(Workload workload, int inFlight, int perSecond) {
-    this(workload, inFlight, perSecond, 0, null);
+    this(workload, inFlight, perSecond, 0);
   }
 
   /** A closed loop. */
   public static LoadCase closed(Workload workload, int inFlight) {
     return new LoadCase(workload, inFlight, 0);
-  }
-
-  /** A case of {@link Workload#LISTS}. */
-  public static LoadCase of(ListCase list) {
-    return new LoadCase(Workload.LISTS, 1, 0, 0, list);
   }
 
   /** An open loop. */
@@ -53,9 +45,6 @@ public record LoadCase(
   /** In words, short. */
   @Override
   public String toString() {
-    if (list != null) {
-      return list.toString();
-    }
     return hasRate()
         ? workload + ", " + perSecond + " a second"
         : workload + ", " + inFlight + (workload.hasTerminals() ? " terminals" : " in flight");

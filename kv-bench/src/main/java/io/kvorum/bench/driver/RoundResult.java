@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param firstError the description of one error
  * @param unsent open loop: how many requests were due and not sent, because too many were under
  *     way; their latency counts as the time from when they were due to the end of the round, which
- *     understates it. For lists: the writes that were left out
+ *     understates it
  * @param latency from when a request was due to its end; in a closed loop it is due when it is sent
  * @param sinceSent from when a request was sent to its end, without the unsent requests
  */

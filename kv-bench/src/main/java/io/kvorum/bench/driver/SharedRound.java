@@ -42,8 +42,7 @@ public record SharedRound(List<RoundPart> parts) {
               load.workload(),
               share(load.inFlight(), i, count),
               share(load.perSecond(), i, count),
-              callers,
-              load.list());
+              callers);
       callers += part.inFlight();
       // At a rate the replicas take turns. Requests in bursts would favour systems that batch.
       double lag = load.hasRate() ? (double) i / load.perSecond() : 0;

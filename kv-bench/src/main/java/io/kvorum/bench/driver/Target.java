@@ -2,7 +2,6 @@
 package io.kvorum.bench.driver;
 
 import io.kvorum.bench.cold.Archive;
-import io.kvorum.bench.lists.Blog;
 import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
 import java.util.Collection;
@@ -151,12 +150,6 @@ public interface Target extends AutoCloseable {
   default Register openRegister() {
     throw new UnsupportedOperationException(
         "the benchmarked system does not support " + Access.TATP);
-  }
-
-  /** Opens the table of the workload on lists. Called at most once. */
-  default Blog openBlog() {
-    throw new UnsupportedOperationException(
-        "the benchmarked system does not support " + Access.LISTS);
   }
 
   /** Opens the table of the cold workloads. Called at most once. */

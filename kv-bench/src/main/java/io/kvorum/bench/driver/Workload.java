@@ -80,8 +80,6 @@ public enum Workload {
   TATP_GET("tatp-get"),
   /** As {@link #TATP}, but each call gets a subscriber by the unique index. */
   TATP_GET_BY("tatp-get-by"),
-  /** Totals, offsets, a feed and tags: a case for each, with one terminal at the leader. */
-  LISTS("lists"),
   /** A row of a table that exceeds the cache. The callers are terminals at one follower. */
   COLD_GET("cold-get"),
   /** As {@link #COLD_GET}, with terminals at a client. */
@@ -153,7 +151,7 @@ public enum Workload {
 
   /** Whether the callers are terminals: threads that make blocking calls on tables. */
   public boolean hasTerminals() {
-    return isTpcc() || isTatp() || isCold() || this == LISTS;
+    return isTpcc() || isTatp() || isCold();
   }
 
   /** Whether this workload is for a client, on a host of its own. */
@@ -180,7 +178,6 @@ public enum Workload {
       case TPCC, TPCC_FOLLOWERS, TPCC_SPREAD, TPCC_CLIENT -> EnumSet.of(Access.TPCC);
       case TATP, TATP_CLIENT -> EnumSet.of(Access.TATP, Access.TATP_READ);
       case TATP_GET, TATP_GET_BY -> EnumSet.of(Access.TATP_READ);
-      case LISTS -> EnumSet.of(Access.LISTS);
       case COLD_GET, COLD_GET_CLIENT, COLD_PAGE -> EnumSet.of(Access.COLD_READ);
       case COLD_UPDATE, COLD_READ_10, COLD_UPDATE_500 -> EnumSet.of(Access.COLD, Access.COLD_READ);
       case COUNTER -> EnumSet.of(Access.ADD);

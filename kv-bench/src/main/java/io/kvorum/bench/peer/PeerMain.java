@@ -8,7 +8,6 @@ import io.kvorum.bench.driver.ColdDriver;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.KeySpace;
-import io.kvorum.bench.driver.ListDriver;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
@@ -16,7 +15,6 @@ import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.TatpDriver;
 import io.kvorum.bench.driver.TpccDriver;
 import io.kvorum.bench.driver.Workload;
-import io.kvorum.bench.lists.Articles;
 import io.kvorum.bench.tpcc.Counts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -73,8 +71,6 @@ public final class PeerMain {
     UsageMeter meter = new UsageMeter();
     TpccDriver tpcc = new TpccDriver(target, start.scale(), start.seed(), start.place().self());
     TatpDriver tatp = new TatpDriver(target, start.scale(), start.seed(), start.place().self());
-    ListDriver lists =
-        new ListDriver(target::openBlog, new Articles(start.place().keys(), start.seed()));
     ColdDriver cold =
         new ColdDriver(
             target::openArchive, start.place().keys(), start.seed(), start.place().self());
@@ -94,13 +90,6 @@ public final class PeerMain {
               question.write()
                   ? PeerLine.loaded(tpcc.load())
                   : PeerLine.result(tpcc.part(load, question.seconds())));
-          continue;
-        }
-        if (load != null && load.workload() == Workload.LISTS) {
-          answer(
-              question.write()
-                  ? PeerLine.loaded(lists.load())
-                  : PeerLine.result(lists.part(requireNonNull(load.list()), question.seconds())));
           continue;
         }
         if (load != null && load.workload().isTatp()) {

@@ -45,7 +45,6 @@ final class CompareCommandTest {
         "--workloads=tpcc --rates=10 | and no --rates",
         "--workloads=tpcc --in-flight=129 | 1 to 128 terminals",
         "--workloads=tatp-get --rates=10 | and no --rates",
-        "--workloads=lists --rates=10 | and no --rates",
         "--workloads=cold-page --rates=10 | cold takes --in-flight",
         "--read=101 | --read is 101.0; it must be between 0 and 100",
         "--warehouses=0 | --warehouses is 0",
@@ -176,10 +175,10 @@ final class CompareCommandTest {
 
   @Test
   @Tag("nightly")
-  void replicasWithTlsAndAClientAreWarmedAndMeasured(@TempDir Path folder) throws Exception {
+  void replicasAndAClientAreWarmedAndMeasured(@TempDir Path folder) throws Exception {
     compare(
         folder,
-        "--systems=kvorum-tls,kvorum-client,kvorum-earlier",
+        "--systems=kvorum-nowal,kvorum-client,kvorum-earlier",
         "--workloads=put,lease-get",
         "--in-flight=3",
         "--keys=1000",

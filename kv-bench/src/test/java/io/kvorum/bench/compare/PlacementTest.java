@@ -35,7 +35,6 @@ final class PlacementTest {
     "TATP, leader second third",
     "TATP_GET, leader second third",
     "TATP_CLIENT, client",
-    "LISTS, leader",
     "COLD_UPDATE, second",
     "COLD_GET_CLIENT, client"
   })

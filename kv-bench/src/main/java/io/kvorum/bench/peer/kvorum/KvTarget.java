@@ -17,8 +17,6 @@ import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Versions;
 import io.kvorum.bench.driver.Workload;
-import io.kvorum.bench.lists.Blog;
-import io.kvorum.bench.lists.KvorumBlog;
 import io.kvorum.bench.tatp.KvorumRegister;
 import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
@@ -161,11 +159,6 @@ abstract class KvTarget implements Target {
   @Override
   public Register openRegister() {
     return new KvorumRegister(kv());
-  }
-
-  @Override
-  public Blog openBlog() {
-    return new KvorumBlog(kv());
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Workload;
-import io.kvorum.bench.lists.Blog;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
 import io.kvorum.bench.tatp.Register;
@@ -59,7 +58,6 @@ public final class Postgres implements TargetFactory {
     private final boolean isPrimary;
     private @Nullable PostgresDatabase database;
     private @Nullable PostgresRegister register;
-    private @Nullable PostgresBlog blog;
     private @Nullable PostgresArchive archive;
 
     Host(Endpoint primary, @Nullable Server server, boolean isPrimary) {
@@ -75,7 +73,6 @@ public final class Postgres implements TargetFactory {
           Access.TPCC,
           Access.TATP,
           Access.TATP_READ,
-          Access.LISTS,
           Access.COLD,
           Access.COLD_READ);
     }
@@ -88,7 +85,7 @@ public final class Postgres implements TargetFactory {
       settings.put("other settings", server == null ? "" : String.join(", ", server.settings()));
       settings.put("terminals", "SERIALIZABLE, " + String.join(", ", Session.SETTINGS));
       settings.put("jobs", "VACUUM ANALYZE before each round; " + TAKE);
-      settings.put("lists and cold workloads", String.join(", ", PostgresBlog.SETTINGS));
+      settings.put("cold workloads", String.join(", ", PostgresArchive.SETTINGS));
       return settings;
     }
 
@@ -118,12 +115,6 @@ public final class Postgres implements TargetFactory {
     public Register openRegister() {
       register = new PostgresRegister(primary);
       return register;
-    }
-
-    @Override
-    public Blog openBlog() {
-      blog = new PostgresBlog(primary);
-      return blog;
     }
 
     @Override
@@ -206,9 +197,6 @@ public final class Postgres implements TargetFactory {
       }
       if (register != null) {
         register.close();
-      }
-      if (blog != null) {
-        blog.close();
       }
       if (archive != null) {
         archive.close();
