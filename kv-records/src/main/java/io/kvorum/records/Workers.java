@@ -29,6 +29,7 @@ public final class Workers implements AutoCloseable {
    * so many {@linkplain #lostThreads threads are lost} that they are no longer replaced.
    */
   public Optional<Throwable> failure() {
+    StackReserve.check();
     return threads.failure();
   }
 
