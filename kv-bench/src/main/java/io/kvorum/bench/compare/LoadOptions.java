@@ -57,8 +57,7 @@ final class LoadOptions extends CheckedOptions {
       names = "--keys",
       paramLabel = "N",
       defaultValue = "100000",
-      description =
-          "Keys that are loaded first, or rows of the cold workloads. Default: 100000.")
+      description = "Keys that are loaded first, or rows of the cold workloads. Default: 100000.")
   private int keys;
 
   @Option(

@@ -2,7 +2,6 @@
 package io.kvorum.bench.driver;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One case: a workload and its intensity.

@@ -2,7 +2,6 @@
 package io.kvorum.bench.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
 import io.kvorum.bench.driver.ColdDriver;
 import io.kvorum.bench.driver.FsyncProbe;

@@ -69,12 +69,7 @@ public final class Postgres implements TargetFactory {
     @Override
     public Set<Access> offers() {
       return Set.of(
-          Access.WORK,
-          Access.TPCC,
-          Access.TATP,
-          Access.TATP_READ,
-          Access.COLD,
-          Access.COLD_READ);
+          Access.WORK, Access.TPCC, Access.TATP, Access.TATP_READ, Access.COLD, Access.COLD_READ);
     }
 
     @Override

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** The documents over JDBC. Each call is one statement and one round trip. */
 final class PostgresArchive implements Archive, AutoCloseable {
 
-  /** The planner is free, so it may prefetch with a bitmap scan. No statement takes a predicate lock. */
+  /**
+   * The planner is free, so it may prefetch with a bitmap scan. No statement takes a predicate
+   * lock.
+   */
   static final List<String> SETTINGS =
       List.of("default_transaction_isolation='read committed'", "random_page_cost=1.1", "jit=off");
 
