@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     most 256 MiB. The replica that receives a write enforces its own limit; the others apply
  *     every value that this replica accepted. The limit also bounds the log entries that a replica
  *     can receive, so raise it on every replica before you write longer values. In a small
- *     container, a replica with the default budget lowers the default, to 1 MiB at least
+ *     container, a replica with the default budget lowers the default, to 1 MiB
  * @param memoryBudget memory for block cache, memtables, and a cache of the versions written last,
  *     together, in bytes. The cache of versions is on the heap: at most a sixteenth of the budget,
  *     a 32nd of the heap, and 32 MiB. {@link #MEMORY_BUDGET_OF_MACHINE}: an eighth of the memory of

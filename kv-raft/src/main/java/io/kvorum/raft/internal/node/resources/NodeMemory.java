@@ -38,13 +38,12 @@ public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
 
   private static final long MIN_IN_FLIGHT = 20L << 20;
-  private static final int MIN_VALUE_BYTES = 1 << 20;
 
   /** Each thread that has copied a value leaves about two of them in its arena of malloc. */
-  private static final int VALUES_IN_BUDGET = 64;
+  private static final int SMALL_VALUE_BYTES = 1 << 20;
 
   /** The steps of an index build or a removal must still fit. */
-  private static final int VALUES_IN_WRITE = 4;
+  private static final int SMALL_WRITE_BYTES = 4 << 20;
 
   private static final int SMALL_SHARE = 16;
   private static final long MIN_SEGMENT_CACHE = 2L * NodeSettings.SEGMENT_BYTES;
@@ -82,7 +81,7 @@ public record NodeMemory(
   /** Lowers the default of the longest value if a default budget cannot hold it. */
   public static StoreOptions fitted(StoreOptions options) {
     return isSmall(options) && options.maxValueBytes() == StoreOptions.DEFAULT_MAX_VALUE_BYTES
-        ? options.withMaxValueBytes(smallValue(options))
+        ? options.withMaxValueBytes(SMALL_VALUE_BYTES)
         : options;
   }
 
@@ -92,7 +91,7 @@ public record NodeMemory(
     if (!isSmall(options)) {
       return settings.maxCommandBytes();
     }
-    int values = Math.max(VALUES_IN_WRITE * smallValue(options), options.maxValueBytes());
+    int values = Math.max(SMALL_WRITE_BYTES, options.maxValueBytes());
     return Math.min(values + WriteLimits.COMMAND_SLACK_BYTES, settings.maxCommandBytes());
   }
 
@@ -102,11 +101,6 @@ public record NodeMemory(
     long fixed = MIN_IN_FLIGHT + GroupSettings.logBufferBytes(value);
     return lacking(options) > 0
         && MemoryBudget.of(options) < leastBudget(fixed, MemoryBudget.lowestForStore(value));
-  }
-
-  private static int smallValue(StoreOptions options) {
-    long share = MemoryBudget.of(options) / VALUES_IN_BUDGET;
-    return (int) Math.max(MIN_VALUE_BYTES, Long.highestOneBit(share));
   }
 
   /** Names the limits of a node whose default budget has shrunk. */

@@ -33,8 +33,7 @@ final class MemoryShortageTest {
   @Tag("slow")
   @CsvSource({
     "580, 0, started with values of 16 MiB",
-    "570, 0, started with values of 2 MiB",
-    "512, 0, started with values of 2 MiB", // half of 1 GiB, or a quarter of 2 GiB
+    "570, 0, started with values of 1 MiB",
     "384, 0, started with values of 1 MiB", // 512 MiB with the JVM's default heap
     "340, 0, started with values of 1 MiB",
     "330, 1, This budget is the default"
