@@ -100,6 +100,7 @@ public final class HeldLock implements Guard, AutoCloseable {
    * an answer in ten seconds, or if the store is closed, the lock is lost.
    */
   public boolean isHeld() {
+    StackReserve.checkStep();
     return Blocking.despiteInterrupts(() -> {
       for (int polls = 0; isInDoubt(); polls++) {
         claim.renewer.renewIfDue();
@@ -166,6 +167,7 @@ public final class HeldLock implements Guard, AutoCloseable {
    */
   @Override
   public void check(Transaction transaction) {
+    StackReserve.checkStep();
     Seat found = mayBeHeld() ? LockTable.seat(transaction, seat) : null;
     if (found == null && mayBeHeld() && !claim.renewer.kv.owns(transaction)) {
       throw new InvalidArgumentException(
