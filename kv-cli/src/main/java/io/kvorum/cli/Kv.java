@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import io.kvorum.cli.data.EraseCommand;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.SyncMode;
@@ -90,6 +91,7 @@ import picocli.CommandLine.TypeConversionException;
       BackupsCommand.class,
       RestoreCommand.class,
       UndoCommand.class,
+      EraseCommand.class,
       MoveLargeCommand.class,
       LocksCommand.class,
       StatusCommand.class,

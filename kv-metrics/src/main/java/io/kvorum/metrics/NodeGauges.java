@@ -157,6 +157,10 @@ final class NodeGauges {
         "Age of the oldest commit that the slowest watch has not delivered",
         readings.number(s -> s.watches().slowest().toMillis() / 1e3));
     meters.seconds(
+        "kvorum.erasure.age",
+        "Age of the time before which deleted data is in no file of the group's members",
+        readings.number(s -> Math.max(0, -secondsUntil(s.erasedBefore()))));
+    meters.seconds(
         "kvorum.snapshot.age",
         "Time since the oldest snapshot of the group was opened",
         readings.number(

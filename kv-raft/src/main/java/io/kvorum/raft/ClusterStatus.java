@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import java.time.Instant;
+import io.kvorum.raft.internal.cluster.ErasureState;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.cluster.ClusterView;
@@ -25,6 +27,7 @@ public final class ClusterStatus {
   private final List<Group> groups;
   private final String activity;
   private final boolean isPaused;
+  private final ErasureState erasure;
 
   ClusterStatus(ClusterView view) {
     List<Layout.Group> all = view.groups();
@@ -38,6 +41,7 @@ public final class ClusterStatus {
             .toList();
     this.groups = all.stream().map(group -> new Group(group, view.wanted(group))).toList();
     this.activity = view.activity();
+    this.erasure = ErasureState.of(view, 0);
     this.isPaused = view.catalog().content().getPaused();
   }
 
@@ -62,6 +66,28 @@ public final class ClusterStatus {
   }
 
   /**
+   * Returns the time of the last {@linkplain KvCluster#erase erasure}: values that were deleted,
+   * overwritten or had expired before it, and the keys that went with them, are in no file of any
+   * member. Before the first erasure it is the founding of the cluster. It is {@link Instant#EPOCH}
+   * if that is unknown, or if no replica of some group has answered.
+   *
+   * @since 0.12
+   */
+  public Instant erasedBefore() {
+    return erasure.erasedBefore();
+  }
+
+  /**
+   * Returns a human-readable description of what holds {@link #erasedBefore} back, such as a member
+   * that is away. Empty while no erasure is due.
+   *
+   * @since 0.12
+   */
+  public Optional<String> erasureWaitsFor() {
+    return Optional.of(erasure.waitsFor()).filter(text -> !text.isEmpty());
+  }
+
+  /**
    * Returns whether every group would still have a caught-up majority on healthy disks if the node
    * stopped now. Also returns false if that is unknown because the leader of a group has not
    * answered. The answer holds for one node at a time: ask again before you stop the next one.
@@ -80,6 +106,8 @@ public final class ClusterStatus {
   /** A text for each node and group, by the names under which {@code kv status} prints them. */
   Map<String, String> lines() {
     Map<String, String> lines = new LinkedHashMap<>();
+    lines.put("erased_before", erasure.erasedTs() == 0 ? "unknown" : erasedBefore().toString());
+    lines.put("erasure_waits_for", erasureWaitsFor().orElse("nothing"));
     lines.put("placement", activity);
     lines.put(
         "lacking_replicas",

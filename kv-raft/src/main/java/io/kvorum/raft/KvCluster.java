@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import java.time.Instant;
+import io.kvorum.raft.internal.cluster.services.ClusterErasure;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
@@ -19,7 +21,7 @@ import java.util.SortedMap;
 /**
  * Reports the status of the cluster and controls automatic replica placement. Each call can be made
  * on any node. All calls but {@link #status}, {@link #diagnose}, {@link #lastStatus}, {@link
- * #steps} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
+ * #steps}, {@link #erase} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
  * InvalidArgumentException without it. Their effect is stored in the first group; they throw
  * UnavailableException if that group does not answer, and OutcomeUnknownException if the timeout
  * passes while it stores the change. Each call may be repeated.
@@ -214,6 +216,29 @@ public final class KvCluster {
     StackReserve.check();
     Preconditions.notNull(zone, "zone");
     control.setZone(services.replicas().first().context().id(), zone);
+  }
+
+  /**
+   * Removes from the files of all members every value that was deleted, overwritten or had expired
+   * before this call, and the keys that went with them. Reads and writes go on. The replicas of a
+   * group rewrite their files one at a time, so the call may take long. It goes on after a crash or
+   * a change of leader, also without its caller.
+   *
+   * <p><b>This ends all reads of the past, and {@code kv undo}, before the call</b>, whatever the
+   * retention. Running transactions get ten seconds, and the call waits for watches and moves. It
+   * also deletes {@code outdated/} on each node. Earlier backups keep the data until they are
+   * pruned. Without a call, the cluster erases {@linkplain KvNode.Builder#eraseWithin by itself}.
+   *
+   * @return the new {@link ClusterStatus#erasedBefore}
+   * @throws UnavailableException if an older snapshot stays open for three seconds: the message
+   *     names its holder, and nothing was changed. Also at the timeout: the message says what the
+   *     erasure waits for, and the erasure goes on
+   * @throws io.kvorum.api.UpgradeIncompleteException below feature level 6
+   * @since 0.12
+   */
+  public Instant erase(Duration timeout) {
+    StackReserve.check();
+    return new ClusterErasure(services).erase(timeout, Origin.here());
   }
 
   /**

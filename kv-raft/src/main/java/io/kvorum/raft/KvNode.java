@@ -788,6 +788,17 @@ public final class KvNode implements AutoCloseable {
     Builder retention(Duration time);
 
     /**
+     * Sets how long deleted, overwritten and expired data may stay in the files of the members: 30
+     * days by default, 10 s to 36,500 days. The cluster {@linkplain KvCluster#erase erases} by
+     * itself, and leaves a fifth of this time for the work. That never shortens the {@link
+     * #retention}: if the retention is not shorter than this time, the bound is their sum. The
+     * leader's setting applies, so give all replicas the same value.
+     *
+     * @since 0.12
+     */
+    Builder eraseWithin(Duration time);
+
+    /**
      * Sets how long the outcomes of this node's writes are remembered after the node was last
      * active, from 1 s to 24 h; 1 h by default. For that long, {@link ReplicatedKv#outcomeOf} can
      * still answer after the node was killed.

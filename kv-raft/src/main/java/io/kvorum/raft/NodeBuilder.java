@@ -64,6 +64,7 @@ final class NodeBuilder
   private static final long MIN_CHECKPOINT_BYTES = 1L << 20;
   private static final Duration MIN_RETENTION = Duration.ofSeconds(1);
   private static final Duration MAX_RETENTION = Duration.ofDays(36_500);
+  private static final Duration MIN_ERASURE = Duration.ofSeconds(10);
   private static final Duration MIN_ELECTION = Duration.ofMillis(50);
   private static final Duration MAX_ELECTION = Duration.ofMinutes(10);
   private static final Duration MIN_SESSION =
@@ -93,6 +94,7 @@ final class NodeBuilder
   private @Nullable Long diskReserveBytes;
   private @Nullable LongSupplier freeBytes;
   private Duration retention = Duration.ofMinutes(10);
+  private Duration eraseWithin = Duration.ofDays(30);
   private Duration sessionTimeToLive = Duration.ofHours(1);
   private Duration uploadTimeToLive = Duration.ofMinutes(10);
   private Scheduler scheduler = Scheduler.SYSTEM;
@@ -334,6 +336,13 @@ final class NodeBuilder
   }
 
   @Override
+  public KvNode.Builder eraseWithin(Duration time) {
+    between(time, MIN_ERASURE, MAX_RETENTION, "eraseWithin");
+    eraseWithin = time;
+    return this;
+  }
+
+  @Override
   public KvNode.Builder outcomeTimeToLive(Duration timeToLive) {
     between(timeToLive, MIN_SESSION, MAX_SESSION, "outcomeTimeToLive");
     sessionTimeToLive = timeToLive;
@@ -529,6 +538,7 @@ final class NodeBuilder
             inFlight,
             diskReserveBytes != null ? diskReserveBytes : defaultReserve(options, inFlight),
             retention,
+            eraseWithin,
             freeBytes != null
                 ? freeBytes
                 : dir.toAbsolutePath().normalize().toFile()::getUsableSpace,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
+import io.kvorum.records.internal.table.RemovedFields;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -520,6 +521,25 @@ public final class Table<K, R extends Record> {
   }
 
   /**
+   * Gives each {@linkplain Builder#removed removed} field its default in all rows, so that its
+   * values are no longer stored. A rollback cannot bring them back. The call works in small
+   * transactions while other processes use the table, and can be repeated. Call it once no instance
+   * writes these fields any more.
+   *
+   * @return the number of changed rows
+   * @throws IllegalStateException in the body of a transaction
+   * @since 0.12
+   */
+  public long eraseRemovedFields() {
+    refuseView();
+    if (transaction != null) {
+      throw new IllegalStateException(
+          "eraseRemovedFields makes its own transactions; call it on the table, not on in(tx)");
+    }
+    return new RemovedFields(opened().store, (Binding.OfRecord) opened().codec.binding()).erase();
+  }
+
+  /**
    * Returns the migration to this table.
    *
    * @throws IllegalStateException without {@link Builder#migratedFrom}, or on {@link #in}
@@ -835,7 +855,7 @@ public final class Table<K, R extends Record> {
     }
 
     /**
-     * Declares that earlier versions have a field that this version lacks. Stored values stay, for
+     * Declares that earlier versions have a field that this version lacks. Stored values stay until {@link Table#eraseRemovedFields}, for
      * a rollback; only a list element that this version edits, or a record that it moves, gets the
      * default. The values return if the name is used again. The schema stores the removal, so later
      * versions may add fields without this declaration.

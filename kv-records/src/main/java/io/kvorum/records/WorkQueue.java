@@ -3,6 +3,8 @@ package io.kvorum.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.function.Predicate;
+import io.kvorum.records.internal.queue.JobRemoval;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
@@ -273,6 +275,29 @@ public final class WorkQueue<J> {
    */
   public boolean cancel(String id) {
     return transact(tx -> store.cancel(tx, id));
+  }
+
+  /**
+   * Deletes the jobs whose payload passes a test, in every state: running jobs, dead letters and
+   * recurring jobs too. The handler of a running job goes on, but can no longer {@linkplain
+   * Job#complete complete} it, and the next job of its ordering key may start beside it. The call
+   * reads all payloads, deletes in small transactions, and can be repeated. A job that is enqueued
+   * meanwhile may stay.
+   *
+   * @param test may run more than once for a job
+   * @return the number of deleted jobs
+   * @throws SchemaException at the end, if this version could not read a payload; that job stays
+   * @throws IllegalStateException in the body of a transaction
+   * @since 0.12
+   */
+  public long removeIf(Predicate<? super J> test) {
+    Preconditions.notNull(test, "test");
+    ReadOnlyKv.refuse(store.kv);
+    if (transaction != null) {
+      throw new IllegalStateException(
+          "removeIf makes its own transactions; call it on the queue, not on in(tx)");
+    }
+    return new JobRemoval<>(store, opened().codec(), test).run();
   }
 
   /**

@@ -42,6 +42,7 @@ import org.springframework.util.unit.DataSize;
  * @param insecureTransport Whether to talk to other hosts without TLS. Only for a trusted network.
  * @param requestTimeout Timeout of calls without one of their own; 10 s by default.
  * @param retention How long a replaced value can still be read; 10 min by default.
+ * @param eraseWithin How long deleted data may stay in the files of the members; 30 d by default.
  * @param memoryBudget Memory that the replica may use outside of your own objects; an eighth of the
  *     machine's by default, 320 MB to 1 GB.
  * @param maxValueSize Longest value that put accepts; 16 MB by default. Longer ones are written as
@@ -60,6 +61,7 @@ public record KvorumProperties(
     boolean insecureTransport,
     @Nullable Duration requestTimeout,
     @Nullable Duration retention,
+    @Nullable Duration eraseWithin,
     @Nullable DataSize memoryBudget,
     @Nullable DataSize maxValueSize,
     @Nullable DataSize diskReserve,
@@ -98,6 +100,7 @@ public record KvorumProperties(
         values.flag("insecure-transport"),
         values.duration("request-timeout"),
         values.duration("retention"),
+        values.duration("erase-within"),
         values.size("memory-budget", Long.MAX_VALUE),
         values.size("max-value-size", NodeSetup.MAX_VALUE_BYTES),
         values.size("disk-reserve", Long.MAX_VALUE),
@@ -160,6 +163,7 @@ public record KvorumProperties(
     set(cluster, builder::cluster);
     set(requestTimeout, builder::requestTimeout);
     set(retention, builder::retention);
+    set(eraseWithin, builder::eraseWithin);
     set(diskReserve, size -> builder.diskReserve(size.toBytes()));
     Tuning.apply(values, builder);
     TlsProperties.read(PREFIX, name -> ofTls(name.substring(PREFIX.length()), values))

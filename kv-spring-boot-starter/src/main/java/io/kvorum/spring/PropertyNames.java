@@ -63,6 +63,7 @@ final class PropertyNames {
                   "insecure-transport",
                   "request-timeout",
                   "retention",
+                  "erase-within",
                   "memory-budget",
                   "max-value-size",
                   "disk-reserve",

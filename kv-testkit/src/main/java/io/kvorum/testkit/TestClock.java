@@ -81,6 +81,8 @@ public final class TestClock {
    * get a moment to catch up first, except on a client or over several groups. To keep the
    * snapshots, set a longer retention or {@link KvorumTest#keepSnapshots}.
    *
+   * <p>A step beyond {@code eraseWithin} erases what was deleted before it, in the background.
+   *
    * <p>While a majority of the replicas is stopped, the step lengthens that outage: the clock
    * moves, and the replicas learn the time once they have a leader again.
    *
@@ -100,6 +102,7 @@ public final class TestClock {
     }
     stampLogs(); // the grace period that a new leader gives to leases begins before the step
     await(skipped.renewLeases(), "the renewal of the leases");
+    skipped.erasures().forEach(erasure -> erasure.accept(step.toNanos()));
     cluster.awaitConverged();
     awaitBriefly(skipped.replicas().stream().map(SkippedTime.Retention::beforeSkip).toList());
     skipped.skip(step.plus(MARGIN).toNanos());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
+import java.time.Instant;
 import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TimeoutOption;
@@ -64,7 +65,7 @@ public final class BackupCommand implements Callable<Integer> {
     try (RunningMember member =
         RunningMember.reach(at.addresses(), tls.connector(), timeout.value(), null)) {
       Backup backup = member.backup(folder, !withoutMajority);
-      terminal.print(line(backup, json));
+      terminal.print(line(backup, Instant.EPOCH, json));
       if (withoutMajority) {
         terminal.say("the backup was taken without a majority, and may lack acknowledged writes");
       }
@@ -76,14 +77,23 @@ public final class BackupCommand implements Callable<Integer> {
     return 0;
   }
 
-  static String line(Backup backup, boolean json) {
+  /** The epoch stands for no erasure. */
+  static String line(Backup backup, Instant erased, boolean json) {
     long timestamp = backup.last().timestamp();
-    return json
-        ? new JsonObject()
+    boolean isErased = !erased.equals(Instant.EPOCH);
+    if (!json) {
+      return backup.path()
+          + " holds everything up to commit "
+          + timestamp
+          + ", of "
+          + backup.time()
+          + (isErased ? ", and nothing that was deleted before " + erased : "");
+    }
+    JsonObject line =
+        new JsonObject()
             .with("path", backup.path().toString())
             .with("timestamp", timestamp)
-            .with("time", backup.time().toString())
-            .toString()
-        : backup.path() + " holds everything up to commit " + timestamp + ", of " + backup.time();
+            .with("time", backup.time().toString());
+    return (isErased ? line.with("erased_before", erased.toString()) : line).toString();
   }
 }

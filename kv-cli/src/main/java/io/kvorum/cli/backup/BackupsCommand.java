@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
+import java.time.Instant;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.data.Times;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
@@ -43,7 +46,19 @@ public final class BackupsCommand {
       throw new InvalidInputException("there is no backup in " + folder);
     }
     Terminal terminal = Terminal.of(spec);
-    BackupFolder.list(folder).forEach(backup -> terminal.print(BackupCommand.line(backup, json)));
+    boolean hasErased = false;
+    for (Backup backup : BackupFolder.list(folder)) {
+      Instant erased = BackupFolder.erasedBefore(backup.path());
+      hasErased |= !erased.equals(Instant.EPOCH);
+      terminal.print(BackupCommand.line(backup, erased, json));
+    }
+    if (hasErased && !json) {
+      Instant erased = BackupFolder.erasedBefore(folder);
+      terminal.print(
+          erased.equals(Instant.EPOCH)
+              ? "the folder holds erased data until its backups from before an erasure are pruned"
+              : "the folder is free of data that was deleted before " + erased);
+    }
     return 0;
   }
 

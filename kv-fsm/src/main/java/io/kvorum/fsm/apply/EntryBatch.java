@@ -101,6 +101,7 @@ final class EntryBatch implements AutoCloseable {
 
   boolean isFull() {
     return batch.approximateBytes() >= FULL_BYTES
+        || interpreter.hasErased() // what a batch replaces is collected only with its last commit
         || interpreter.prefixDeletes() >= FULL_PREFIX_DELETES;
   }
 

@@ -251,6 +251,13 @@ public final class CheckpointStorage implements StateMachineStorage {
     }
   }
 
+  /** Whether no checkpoint is below this index, also after a power loss. */
+  boolean hasNoneBelow(long index) throws IOException {
+    DurableFiles.sync(dir);
+    return checkpointsIn(dir).stream()
+        .allMatch(each -> Checkpoint.positionOf(each).orElseThrow().index() >= index);
+  }
+
   /** The bytes of the table files that checkpoints keep and the store lacks, but for held ones. */
   long replacedBytes(List<Path> tablesInUse) throws IOException {
     Set<Path> seen = new HashSet<>();

@@ -366,6 +366,29 @@ public final class Checkpointer {
   }
 
   /**
+   * Deletes the checkpoints below one index, and cuts the log without a tail up to another, as far
+   * as neither is held. The log's files go a moment later.
+   *
+   * @param parts {@link #receivedParts} from before an entry that came through the log. If no part
+   *     has come since, no copy is under way, and the remains of copies go too
+   * @return whether all these checkpoints and remains are gone for good
+   */
+  public boolean erase(long checkpointIndex, long logIndex, long parts) throws IOException {
+    awaitTurn(TURN_TIMEOUT_MILLIS);
+    try {
+      if (closed || paused) {
+        return false;
+      }
+      checkpoints.deleteAllBut(1);
+      cut.accept(Math.min(logIndex, Math.min(begin().getIndex(), held.firstKept()) - 1));
+      return checkpoints.received().deleteIf(() -> receivedParts.get() == parts)
+          && checkpoints.hasNoneBelow(checkpointIndex);
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  /**
    * How many bytes {@link #renew} would free.
    *
    * @param tablesInUse the table files of the store

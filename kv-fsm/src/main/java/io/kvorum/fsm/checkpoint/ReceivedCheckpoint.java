@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.checkpoint;
 
+import java.util.function.BooleanSupplier;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,6 +71,19 @@ final class ReceivedCheckpoint {
         synced.put(each, length);
       }
     }
+  }
+
+  /** Deletes all parts, unless one may be of a copy under way. Returns whether there are none. */
+  synchronized boolean deleteIf(BooleanSupplier isIdle) throws IOException {
+    for (Path each : DurableFiles.list(dir)) {
+      if (!isIdle.getAsBoolean()) {
+        return false;
+      }
+      DurableFiles.deleteTree(each);
+      DurableFiles.sync(dir);
+      synced.clear();
+    }
+    return true;
   }
 
   /** Ratis has put the checkpoint in place. */

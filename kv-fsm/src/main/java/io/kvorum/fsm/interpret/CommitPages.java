@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.StoreReader;
@@ -28,6 +29,7 @@ public final class CommitPages {
   private static final int LONG_RECORD_BYTES = 1_024;
 
   private final StoreReader store;
+  private final AtomicLong lowest = new AtomicLong(Long.MAX_VALUE);
 
   /** By the highest timestamp of the record; guarded by this. */
   private final NavigableMap<Long, WeakReference<Decoded>> decoded = new TreeMap<>();
@@ -45,6 +47,9 @@ public final class CommitPages {
    */
   public RecordedCommit.Page above(
       long timestamp, long appliedTs, int maxRecords, KeyRange range, Predicate<Change> covers) {
+    if (timestamp < lowest.get()) {
+      lowest.accumulateAndGet(timestamp, Math::min);
+    }
     Decoded ahead = firstDecoded(timestamp, Math.max(timestamp, appliedTs));
     byte[] end = ahead == null ? RecordKeys.commitsEnd() : RecordKeys.commits(ahead.highestTs);
     RecordPage page =
@@ -64,6 +69,11 @@ public final class CommitPages {
       readTo = ahead.highestTs;
     }
     return new RecordedCommit.Page(commits, readTo, ahead == null && page.isLast());
+  }
+
+  /** The lowest timestamp that a watch has read on from, since the last call. */
+  public long takeLowest() {
+    return lowest.getAndSet(Long.MAX_VALUE);
   }
 
   private synchronized @Nullable Decoded firstDecoded(long above, long upTo) {

@@ -62,6 +62,7 @@ public final class Footprint {
           Map.entry(Request.Settled.class, NO_KEY),
           Map.entry(Request.ReadLeaseHolders.class, NO_KEY),
           Map.entry(Request.ChangeOwners.class, NO_KEY),
+          Map.entry(Request.Erase.class, NO_KEY),
           Map.entry(Request.Upload.class, NO_KEY),
           Map.entry(Request.UploadParts.class, NO_KEY),
           Map.entry(Request.ReplaceUpload.class, NO_KEY),

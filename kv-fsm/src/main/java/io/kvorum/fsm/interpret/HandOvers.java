@@ -35,7 +35,7 @@ final class HandOvers {
   }
 
   /* Null: the group is not part of a sharded store, and holds all keys. */
-  private @Nullable Holdings holdings() {
+  @Nullable Holdings holdings() {
     if (holdings == null && totals.holdingsTs() != 0) {
       byte[] record = batch.getRecord(RecordKeys.holdings());
       holdings = record == null ? null : Holdings.decode(record);

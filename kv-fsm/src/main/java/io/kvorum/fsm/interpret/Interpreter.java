@@ -43,6 +43,7 @@ public final class Interpreter {
   private final Leases leases;
   private final List<Span> spans = new ArrayList<>();
   private boolean hasChangedRoutes;
+  private boolean hasErased;
   private int prefixDeletes;
 
   /** One interpreter serves all commands that go into the batch, and caches its lookups. */
@@ -109,6 +110,11 @@ public final class Interpreter {
   /** Whether a command has replaced the catalog of routes. */
   public boolean hasChangedRoutes() {
     return hasChangedRoutes;
+  }
+
+  /** Whether this batch has a step of an erasure. */
+  public boolean hasErased() {
+    return hasErased;
   }
 
   /** How many prefix deletes this batch has. */
@@ -216,6 +222,10 @@ public final class Interpreter {
         case Request.ReadLeaseHolders holders ->
             HoldersRecord.replace(batch, holders, position.term(), now);
         case Request.ChangeOwners change -> OwnerRecords.change(batch, change, now);
+        case Request.Erase erase -> {
+          hasErased = true;
+          yield Erasures.step(batch, erase, handOvers.holdings(), position.index(), now);
+        }
         // As the outcome of its sequence it does what it is for.
         case Request.Fence _ -> new Outcome.Fenced();
         default ->
@@ -385,6 +395,11 @@ public final class Interpreter {
 
   private Outcome watermark(long minRetainedTs, long now) {
     InterpreterLimits.between(minRetainedTs, 0, now - 1, "minRetainedTs");
+    Erasures.Mark reached = Erasures.of(batch).upTo(minRetainedTs);
+    if (reached.ts() > batch.minRetainedTs()) {
+      sessions.erase(reached.index());
+      reservations.erase(reached.ts());
+    }
     commits.trim(minRetainedTs);
     batch.setMinRetainedTs(minRetainedTs);
     sweep.step();

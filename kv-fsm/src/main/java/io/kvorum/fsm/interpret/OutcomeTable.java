@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
+import java.util.List;
+import java.util.Arrays;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.RaftBatch;
@@ -107,6 +109,40 @@ final class OutcomeTable {
     }
     known.keySet().removeIf(run -> run.session == session);
     changed.removeIf(run -> run.session == session);
+  }
+
+  /** See {@link Sessions#erase}. All changes must have been written. */
+  void erase(long index) {
+    known.clear();
+    Locks.forEach(
+        batch::scanRecords,
+        RecordKeys.all(RecordKeys.OUTCOMES),
+        record -> {
+          NavigableMap<Long, Outcome.Duplicate> outcomes = read(record.value());
+          outcomes.replaceAll(
+              (sequence, one) ->
+                  one.position().index() > index
+                      ? one
+                      : new Outcome.Duplicate(verdict(one.earlier()), one.position()));
+          byte[] erased = Outcomes.encode(outcomes);
+          if (!Arrays.equals(erased, record.value())) {
+            batch.putRecord(record.key(), erased);
+          }
+        });
+  }
+
+  private static Outcome verdict(Outcome outcome) {
+    byte[] noKey = {};
+    return switch (outcome) {
+      case Outcome.Conflict conflict -> new Outcome.Conflict(conflict.kind(), noKey);
+      case Outcome.Locked locked -> new Outcome.Locked(noKey, locked.holder());
+      case Outcome.NotHeld _ -> new Outcome.NotHeld(noKey);
+      case Outcome.Invalid _ -> new Outcome.Invalid("the write was invalid; the reason is erased");
+      case Outcome.Updated done -> new Outcome.Updated(done.commitTs(), done.hasWritten(), List.of());
+      case Outcome.Unmet unmet when unmet.found() != null ->
+          new Outcome.Unmet(unmet.ts(), unmet.index(), null, true);
+      default -> outcome;
+    };
   }
 
   private void remove(Run run) {

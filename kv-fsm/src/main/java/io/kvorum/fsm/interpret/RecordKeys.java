@@ -15,6 +15,7 @@ final class RecordKeys {
   static final byte WRITE_LOCK = ShortLivedRecords.WRITE_LOCK;
   static final byte READ_LOCK = ShortLivedRecords.READ_LOCK;
   static final byte RANGE_LOCK = ShortLivedRecords.RANGE_LOCK;
+  static final byte ERASURES = 'E';
   static final byte OWNERS = 'O';
   static final byte CHECKSUM = 'S';
   static final byte DUE = 'T';

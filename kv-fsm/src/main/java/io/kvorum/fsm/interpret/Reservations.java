@@ -181,6 +181,11 @@ final class Reservations {
     return refusal instanceof Outcome.Locked locked ? locked.key() : null;
   }
 
+  /** Ends the reservations that were made by a timestamp: they name keys. */
+  void erase(long ts) {
+    drop(one -> one.madeAt() <= ts);
+  }
+
   /** A call has committed, or has given up. */
   void end(long since) {
     if (since != PLAIN) {

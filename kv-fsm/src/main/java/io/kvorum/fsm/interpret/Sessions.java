@@ -117,6 +117,12 @@ final class Sessions {
     }
   }
 
+  /** Takes the keys and values out of the outcomes of the entries up to an index. */
+  void erase(long index) {
+    write();
+    outcomes.erase(index);
+  }
+
   /** Puts into the batch an entry's changes to the sessions themselves. */
   void write() {
     outcomes.write(session -> Objects.requireNonNull(table.get(session)).floor());

@@ -76,10 +76,14 @@ public final class StateReads {
    * any more.
    */
   public static boolean isSweepDue(StoreReader store) {
-    long watermark = store.minRetainedTs();
-    return watermark > 0
-        && !store.scanRecords(RecordKeys.all(RecordKeys.LARGE_VERSION), 1).isEmpty()
-        && LargeSweep.done(store.getRecord(RecordKeys.sweep())) < watermark;
+    return !isSweptTo(store, store.minRetainedTs());
+  }
+
+  /** Whether the large values are gone that no read at or above a timestamp can see. */
+  public static boolean isSweptTo(StoreReader store, long ts) {
+    return ts == 0
+        || store.scanRecords(RecordKeys.all(RecordKeys.LARGE_VERSION), 1).isEmpty()
+        || LargeSweep.done(store.getRecord(RecordKeys.sweep())) >= ts;
   }
 
   /**

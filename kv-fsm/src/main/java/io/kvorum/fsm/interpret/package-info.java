@@ -220,12 +220,20 @@
  * io.kvorum.fsm.interpret.OwnerRecords#PAGE} or more paths begin with it, a later change of any
  * entry is a conflict. The request is no commit: it changes no key, and makes no commit record.
  *
+ * <p><b>Erasures.</b> {@code Erase} keeps the {@link io.kvorum.fsm.interpret.Erasures}. {@code
+ * WISH} notes its time. {@code MARK} adds a mark at its time; it is a {@code Conflict} while the
+ * group receives a range, or has the data of one that it has given away. {@code DONE} drops the
+ * marks before the one that it names, as far as the watermark has reached that. A {@code Watermark}
+ * that reaches a mark ends the earlier reservations, and takes all keys, values, numbers and
+ * reasons out of the outcomes up to that mark.
+ *
  * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
  * A group reaches level 3 by this request, so from that level on its history has an id.
  *
  * <p><b>State records</b>, outside of the user's key space:
  *
  * <pre>
+ *   'E'                                -> u64 wishTs (u64 ts u64 index u64 wishTs)+     erasures
  *   'K' userKey                        -> id                          write lock
  *   'L' userKey                        -> id...                       read lock
  *   'O'                                -> u64 changedTs u64 revokedTs register of owners

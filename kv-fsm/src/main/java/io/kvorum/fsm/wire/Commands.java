@@ -212,18 +212,28 @@ public final class Commands {
    * null. Reads only the head of any other command.
    */
   public static @Nullable List<String> leaseHolders(ByteString bytes) {
-    CodedInputStream in = bytes.substring(0, Math.min(bytes.size(), HEAD_BYTES)).newCodedInput();
     try {
-      boolean names =
-          reachesRequests(in)
-              && in.readUInt32() > 0
-              && WireFormat.getTagFieldNumber(in.readTag())
-                  == RequestProto.LEASE_HOLDERS_FIELD_NUMBER;
-      return names
+      return beginsWith(bytes, RequestProto.LEASE_HOLDERS_FIELD_NUMBER)
           ? CommandProto.parseFrom(bytes).getRequests(0).getLeaseHolders().getReplicasList()
           : null;
     } catch (IOException e) {
       return null; // the apply stops at such an entry
+    }
+  }
+
+  /** Whether a command begins with a {@link Request.Erase}. Reads only its head. */
+  public static boolean isErase(ByteString bytes) {
+    return beginsWith(bytes, RequestProto.ERASE_FIELD_NUMBER);
+  }
+
+  private static boolean beginsWith(ByteString bytes, int kind) {
+    CodedInputStream in = bytes.substring(0, Math.min(bytes.size(), HEAD_BYTES)).newCodedInput();
+    try {
+      return reachesRequests(in)
+          && in.readUInt32() > 0
+          && WireFormat.getTagFieldNumber(in.readTag()) == kind;
+    } catch (IOException e) {
+      return false;
     }
   }
 

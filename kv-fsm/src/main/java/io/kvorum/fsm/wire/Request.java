@@ -82,6 +82,9 @@ public sealed interface Request {
   /** From this level on there is a register of owners. */
   int OWNERS_LEVEL = 6;
 
+  /** From this level on the log records erasures. */
+  int ERASURE_LEVEL = 6;
+
   /** From this level on a map stores the scale of a decimal value. No request depends on it. */
   int SCALE_LEVEL = 6;
 
@@ -677,6 +680,24 @@ public sealed interface Request {
     @Override
     public int level() {
       return OWNERS_LEVEL;
+    }
+  }
+
+  /** One step of an erasure, see {@link io.kvorum.fsm.interpret.Erasures}. */
+  record Erase(Step step, long ts) implements Request {
+    /** What happens. */
+    public enum Step {
+      /** An operator asks all groups to erase now. The timestamp is not used. */
+      WISH,
+      /** An erasure begins. The timestamp is that of the wish which it serves, or 0. */
+      MARK,
+      /** All members have erased up to the mark with this timestamp. */
+      DONE
+    }
+
+    @Override
+    public int level() {
+      return ERASURE_LEVEL;
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
+import io.kvorum.fsm.wire.WireProto.EraseProto;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -174,6 +175,15 @@ final class RequestDecoder {
         checkKnown(change, "change of owners");
         yield new Request.ChangeOwners(
             change.getSeen(), toMutations(change.getChangesList()), change.getRevokes());
+      }
+      case ERASE -> {
+        EraseProto erase = request.getErase();
+        checkKnown(
+            isKnown(erase)
+                && erase.getStep() != EraseProto.Step.UNSPECIFIED
+                && erase.getStep() != EraseProto.Step.UNRECOGNIZED,
+            "step of an erasure");
+        yield new Request.Erase(Request.Erase.Step.valueOf(erase.getStep().name()), erase.getTs());
       }
       case STAGED -> {
         checkKnown(request.getStaged(), "staged request");

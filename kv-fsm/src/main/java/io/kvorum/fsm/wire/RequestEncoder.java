@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
+import io.kvorum.fsm.wire.WireProto.EraseProto;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
@@ -116,6 +117,11 @@ final class RequestEncoder {
               .setSeen(change.seen())
               .addAllChanges(change.changes().stream().map(RequestEncoder::toProto).toList())
               .setRevokes(change.revokes()));
+    } else if (inner instanceof Request.Erase erase) {
+      proto.setErase(
+          EraseProto.newBuilder()
+              .setStep(EraseProto.Step.valueOf(erase.step().name()))
+              .setTs(erase.ts()));
     } else if (inner instanceof Request.Staged staged) {
       proto.setStaged(
           StagedProto.newBuilder()

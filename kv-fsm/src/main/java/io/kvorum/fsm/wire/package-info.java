@@ -34,6 +34,7 @@
  *                                                           since version 3
  *                | ReadLeaseHolders { term, replica... }        since version 5
  *                | ChangeOwners { seen, mutation..., revokes }  since version 6
+ *                | Erase { step, ts }                       since version 6
  *                | Settled { id... }                        since version 2; several: version 3
  *                | Decide { id, before }                    since version 2
  *                | Routes { replaced, content }             since version 2
@@ -126,7 +127,7 @@
  *       catalog of placement.
  *   <li>4 adds no request. Its level begins the checksum of the applied entries.
  *   <li>5 adds ReadLeaseHolders.
- *   <li>6 adds ChangeOwners.
+ *   <li>6 adds ChangeOwners and Erase.
  * </ul>
  */
 @NullMarked

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
+import io.kvorum.raft.internal.backup.format.CommitTimes;
+import java.time.Instant;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.internal.call.Preconditions;
@@ -55,6 +57,29 @@ public final class BackupFolder {
       return backups;
     } catch (IOException e) {
       throw Folders.unreadable(folder, e);
+    }
+  }
+
+  /**
+   * Returns the time before which a folder, or one backup in it, is free of deleted data, as {@link
+   * io.kvorum.raft.ClusterStatus#erasedBefore} is for the members. For a folder, its oldest backups
+   * and archived commits decide, so {@link #prune} moves that time on. {@link Instant#EPOCH} if a
+   * backup is from before the first erasure, or damaged.
+   *
+   * @throws InvalidArgumentException if there are no backups
+   * @since 0.12
+   */
+  public static Instant erasedBefore(Path dir) {
+    if (!holdsBackups(dir)) {
+      throw new InvalidArgumentException("there is no backup in " + dir);
+    }
+    try {
+      return CommitTimes.time(
+          BackupManifest.isBackup(dir)
+              ? BackupManifest.read(dir).erasedTs()
+              : Folders.despitePruning(dir, () -> Folders.erasedTs(dir), any -> true));
+    } catch (IOException e) {
+      throw Folders.unreadable(dir, e);
     }
   }
 

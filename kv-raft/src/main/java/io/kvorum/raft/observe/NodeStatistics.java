@@ -14,6 +14,7 @@ import java.util.SortedMap;
  * @param cluster the name of the cluster
  * @param certificateEnd when the certificate of this replica expires; empty without TLS
  * @param oldestSnapshot of all that any process has open in the group
+ * @param erasedBefore as {@link io.kvorum.raft.ClusterStatus#erasedBefore}, for this group
  */
 public record NodeStatistics(
     String replica,
@@ -25,7 +26,8 @@ public record NodeStatistics(
     Memory memory,
     Disk disk,
     Optional<Instant> certificateEnd,
-    Optional<Snapshot> oldestSnapshot) {
+    Optional<Snapshot> oldestSnapshot,
+ Instant erasedBefore) {
 
   /**
    * The group as this replica sees it.

@@ -204,7 +204,11 @@ final class RecordChecker {
   private void metadata(byte[] key, byte[] value) {
     boolean position = Arrays.equals(key, StoreKeys.applied());
     boolean times = Arrays.equals(key, StoreKeys.timestamps());
-    if (!position && !times && !Arrays.equals(key, StoreKeys.format())) {
+    if (Arrays.equals(key, StoreKeys.erased())) {
+      if (value.length != 9) {
+        problem(key, "has " + value.length + " bytes, not 9");
+      }
+    } else if (!position && !times && !Arrays.equals(key, StoreKeys.format())) {
       problem(key, "is no known metadata");
     } else if ((position || times) && value.length != 16) {
       problem(key, "has " + value.length + " bytes, not 16");

@@ -19,6 +19,7 @@ public final class StoreKeys {
   private static final int HISTORY_SUFFIX = 2 + Long.BYTES;
 
   private static final byte[] FORMAT = {'m', 'f'};
+  private static final byte[] ERASED = {'m', 'e'};
   private static final byte[] APPLIED = {'m', 'p'};
   private static final byte[] TIMESTAMPS = {'m', 't'};
 
@@ -205,6 +206,11 @@ public final class StoreKeys {
     return ts == Long.MAX_VALUE ? new byte[] {GARBAGE + 1} : garbage(ts + 1, 0);
   }
 
+  /** The sequence of a garbage record. */
+  public static long garbageSequence(byte[] garbageKey) {
+    return BigEndian.getLong(garbageKey, 1 + Long.BYTES);
+  }
+
   /** The due timestamp of a garbage record. */
   public static long garbageTs(byte[] garbageKey) {
     return BigEndian.getLong(garbageKey, 1);
@@ -242,6 +248,11 @@ public final class StoreKeys {
   /** Where the format version stands. */
   public static byte[] format() {
     return FORMAT.clone();
+  }
+
+  /** Where the timestamp of the last erasure stands. */
+  public static byte[] erased() {
+    return ERASED.clone();
   }
 
   /** Where the applied position stands. */

@@ -13,6 +13,7 @@
  * garbage          'g' u64 dueTs  u64 sequence                     -> keys
  * prefix delete    'd' u64 commitTs  u32 ordinal                   -> prefixDelete
  * state            's' recordKey                                   -> recordValue
+ * erased           'm' 'e'                                         -> u64 erasedTs  u8 collectedAbove
  * format           'm' 'f'                                         -> u8 formatVersion
  * applied          'm' 'p'                                         -> u64 term  u64 index
  * timestamps       'm' 't'                                         -> u64 lastCommitTs  u64 minRetainedTs
@@ -41,6 +42,10 @@
  * that applies the log: this format gives it a place and says nothing about its bytes. The bytes of
  * a large value are among them; what the version holds is its length, and the state machine's name
  * of it. The flag is out of a user's reach, so no value is ever mistaken for a reference.
+ *
+ * <p>Only a replica of feature level 6 writes 'erased'. No file of the database, or of a copy with
+ * that record, holds a version that had ended by {@code erasedTs}. The last byte is 1 if versions
+ * were collected at a higher watermark, so that files may hold their remains.
  *
  * <p>A store gets format version 3 when it opens. Release 0.1, which would misread later state
  * records, opens only version 2.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.codec.VersionBytes;
@@ -74,6 +75,9 @@ final class Collector {
     int keys = 0;
     try (RecordIterator due = db.records(from, StoreKeys.garbageAfter(watermark))) {
       boolean more = due.first();
+      if (more) {
+        engine.erased().collectsAt(watermark);
+      }
       for (; more && records < RECORDS_PER_STEP && keys < KEYS_PER_STEP; more = due.next()) {
         for (byte[] key : StoreRecords.decodeKeys(due.value())) {
           if (remembered.add(key)) {
@@ -95,6 +99,36 @@ final class Collector {
     }
   }
 
+  /**
+   * Takes collected keys out of the next garbage records that are not due yet. A key that was
+   * deleted before its expiry would stand there until then.
+   *
+   * @param sequence later records are left alone
+   * @return where to go on; null at the end
+   */
+  byte @Nullable [] forgetSome(byte[] start, long sequence, Engine engine) {
+    BatchRecords changes = new BatchRecords();
+    try (RecordIterator due = db.records(start, StoreKeys.garbageAfter(Long.MAX_VALUE))) {
+      boolean more = due.first();
+      for (int keys = 0; more && keys < RECORDS_PER_STEP; more = due.next()) {
+        List<byte[]> named =
+            StoreKeys.garbageSequence(due.key()) > sequence
+                ? List.of()
+                : StoreRecords.decodeKeys(due.value());
+        List<byte[]> left =
+            named.stream().filter(key -> db.get(StoreKeys.newest(key)) != null).toList();
+        if (left.size() < named.size() && left.isEmpty()) {
+          changes.delete(due.key());
+        } else if (left.size() < named.size()) {
+          changes.put(due.key(), StoreRecords.encodeKeys(left));
+        }
+        keys += Math.max(1, named.size());
+      }
+      engine.writeRepeatable(changes);
+      return more ? due.key() : null;
+    }
+  }
+
   /** See {@link StoreFiles#collectedBytes}. Any thread. */
   long collectedBytes() {
     return deletedBytes.get() + memtableBytes.get();
@@ -113,6 +147,7 @@ final class Collector {
       if (due.first()) {
         // RocksDB has no usable estimate for a range of the memtables, so they count whole, once.
         memtableBytes.accumulateAndGet(db.property("rocksdb.cur-size-all-mem-tables"), Math::max);
+        engine.erased().collectsAt(watermark);
         engine.deleteRepeatable(from, undoTo);
       }
     }

@@ -50,6 +50,7 @@ final class Engine implements AutoCloseable {
   private final SyncMode mode;
   private final PrefixDeletes prefixDeletes;
   private final Collector collector;
+  private final Erased erased;
   private final NewestCache newest;
   private final StateRecords stateRecords;
   private final DeadRanges dead;
@@ -93,6 +94,7 @@ final class Engine implements AutoCloseable {
     this.timestamps = times == null ? Timestamps.ZERO : StoreRecords.decodeTimestamps(times);
     this.prefixDeletes = new PrefixDeletes(db, dead, this);
     this.collector = new Collector(db, limits.collectedBytes());
+    this.erased = new Erased(this);
     this.newest = new NewestCache(Math.min(db.memory().newest(), limits.newestBytes()));
     this.changes =
         new LastChanges(
@@ -206,6 +208,10 @@ final class Engine implements AutoCloseable {
     return record == null ? LogPosition.NONE : StoreRecords.decodePosition(record);
   }
 
+  SyncMode mode() {
+    return mode;
+  }
+
   Timestamps timestamps() {
     return timestamps;
   }
@@ -233,6 +239,10 @@ final class Engine implements AutoCloseable {
   /** Lets readers take the write mutex of the store, to learn dead ranges. */
   void writesUnder(WriteMutex mutex) {
     dead.learnsAtOnce(mutex, db, () -> timestamps.lastCommitTs());
+  }
+
+  Erased erased() {
+    return erased;
   }
 
   Collector collector() {

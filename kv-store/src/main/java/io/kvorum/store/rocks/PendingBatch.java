@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.codec.PrefixDelete;
@@ -206,6 +208,7 @@ final class PendingBatch {
         apply(delete, versions);
       }
     }
+    versions.wasOwed();
     for (PrefixDelete delete : prefixDeletes) {
       apply(delete, versions);
     }
@@ -450,10 +453,15 @@ final class PendingBatch {
     }
     records.writeTo(batch);
     long sequence = db.latestSequence();
-    UndoWriter undo =
-        hasDroppedValues
-            ? UndoWriter.ahead(ahead, undoDueTs, sequence)
-            : UndoWriter.into(batch, undoDueTs, sequence);
+    Map<Long, UndoWriter> writers = new TreeMap<>();
+    Function<Long, UndoWriter> begin =
+        due ->
+            hasDroppedValues
+                ? UndoWriter.ahead(ahead, due, sequence)
+                : UndoWriter.into(batch, due, sequence);
+    UndoWriter own = writers.computeIfAbsent(undoDueTs, begin);
+    LongFunction<UndoWriter> undo =
+        due -> due == undoDueTs ? own : writers.computeIfAbsent(due, begin);
     List<PendingVersions> inOrder = new ArrayList<>((sorted == null ? touched : sorted).values());
     inOrder.sort((a, b) -> Arrays.compareUnsigned(a.key(), b.key())); // memtables like it
     for (PendingVersions versions : inOrder) {
@@ -466,9 +474,9 @@ final class PendingBatch {
           dead.writes(versions.key());
         }
       }
-      versions.writeTo(batch, undo, minRetainedTs);
+      versions.writeTo(batch, undo, undoDueTs, minRetainedTs);
     }
-    undo.finish();
+    writers.values().forEach(UndoWriter::finish);
     for (Map.Entry<Long, List<byte[]>> due : garbage.entrySet()) {
       batch.put(StoreKeys.garbage(due.getKey(), sequence), StoreRecords.encodeKeys(due.getValue()));
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import java.util.function.LongFunction;
 import io.kvorum.store.codec.Link;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
@@ -35,6 +36,9 @@ final class PendingVersions {
   private boolean lacksStoredValue;
   private byte @Nullable [] newest;
   private boolean newestIsNew;
+
+  /** When an earlier batch's prefix delete has replaced the stored version; 0 if none has. */
+  private long owedTs;
 
   /** Below the newest, at or above the stored newest, by commit timestamp; null for none. */
   private @Nullable NavigableMap<Long, byte[]> replaced;
@@ -106,6 +110,14 @@ final class PendingVersions {
       before = version;
     }
     return true;
+  }
+
+  /**
+   * The versions so far are tombstones of earlier prefix deletes. The stored version is then due
+   * when it was deleted, and not with this batch, which may come much later.
+   */
+  void wasOwed() {
+    owedTs = newestIsNew ? VersionBytes.commitTs(Objects.requireNonNull(newest)) : 0;
   }
 
   /** Whether a version will have to go into an undo record. */
@@ -201,8 +213,12 @@ final class PendingVersions {
   }
 
   @SuppressWarnings("ReferenceEquality")
+  private boolean isStored(byte[] version) {
+    return version == storedNewest;
+  }
+
   private byte[] whole(byte[] version) {
-    return lacksStoredValue && version == storedNewest
+    return lacksStoredValue && isStored(version)
         ? Objects.requireNonNull(stored.get(StoreKeys.newest(key)))
         : version;
   }
@@ -217,9 +233,10 @@ final class PendingVersions {
   /**
    * Adds the records of the key to a write.
    *
+   * @param undo the writer of the undo records that are due at a timestamp
    * @param watermark versions that only older reads need are not linked any more
    */
-  void writeTo(BatchRecords batch, UndoWriter undo, long watermark) {
+  void writeTo(BatchRecords batch, LongFunction<UndoWriter> undo, long dueTs, long watermark) {
     if (late != null) {
       for (Map.Entry<Long, byte[]> older : late.entrySet()) {
         batch.put(StoreKeys.history(key, older.getKey()), older.getValue());
@@ -230,7 +247,8 @@ final class PendingVersions {
     Link link = storedNewest == null ? Link.NONE : VersionBytes.link(storedNewest);
     if (replaced != null) {
       for (byte[] older : replaced.values()) {
-        UndoRef ref = undo.add(key, withLink(older, link, false));
+        long due = owedTs != 0 && isStored(older) ? owedTs : dueTs;
+        UndoRef ref = undo.apply(due).add(key, withLink(older, link, false));
         link = restart(link, watermark).next(ref);
       }
     }
@@ -242,9 +260,8 @@ final class PendingVersions {
   }
 
   /** A stored version keeps the link that it has. */
-  @SuppressWarnings("ReferenceEquality")
   private byte[] withLink(byte[] version, Link link, boolean hasHistory) {
-    if (version == storedNewest) {
+    if (isStored(version)) {
       return hasHistory ? VersionBytes.withHistory(version) : whole(version);
     }
     return VersionBytes.stored(version, link, hasHistory);

@@ -65,6 +65,10 @@ public final class StoreFiles {
    * @return false if the compaction has ended early
    */
   public boolean compact(long sliceBytes, BooleanSupplier afterSlice) {
+    return compact(sliceBytes, false, afterSlice);
+  }
+
+  boolean compact(long sliceBytes, boolean all, BooleanSupplier afterSlice) {
     Collector collector = live.get().collector();
     long collected = collector.collectedBytes();
     List<byte[]> bounds = live.reading(() -> bounds(sliceBytes));
@@ -72,7 +76,7 @@ public final class StoreFiles {
     for (int i = bounds.size(); i >= 0; i--) {
       byte[] from = i == 0 ? null : bounds.get(i - 1);
       byte[] to = i == bounds.size() ? null : bounds.get(i);
-      boolean compacted = live.reading(() -> live.get().database().compact(from, to));
+      boolean compacted = live.reading(() -> live.get().database().compact(from, to, all));
       if (!afterSlice.getAsBoolean() || !compacted) {
         return false;
       }
@@ -96,6 +100,30 @@ public final class StoreFiles {
       }
     }
     return bounds;
+  }
+
+  /** No table file in use holds a version that had ended by this timestamp. */
+  public long erasedTs() {
+    return live.get().erased().ts();
+  }
+
+  /** Has the store remember across restarts that it has collected nothing, if that is so. */
+  public void keepIfClean() {
+    live.writing(
+        () -> {
+          live.get().erased().keepIfClean();
+          return true;
+        });
+  }
+
+  /**
+   * Prepares to remove all remains of the versions that had ended by a timestamp.
+   *
+   * @param ts at or below the watermark. No write may have commits on both sides of it
+   * @param isForced rewrites the files even if no version was collected
+   */
+  public StoreErasure erasure(long ts, boolean isForced) {
+    return new StoreErasure(live, ts, isForced);
   }
 
   /** Whether {@link #compactSkipped} may have work. */

@@ -66,7 +66,7 @@ final class StoreFilesTest {
             new FailStop(dir),
             /* create= */ true)) {
       engine.database().closing();
-      assertThat(engine.database().compact(null, null)).isFalse();
+      assertThat(engine.database().compact(null, null, false)).isFalse();
       engine.database().flush();
       engine.checkWorking();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.internal.time;
 
+import java.util.function.LongConsumer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,6 +18,7 @@ public final class SkippedTime {
   private final Set<Renewer> leases = ConcurrentHashMap.newKeySet();
 
   private final Set<Retention> replicas = ConcurrentHashMap.newKeySet();
+  private final Set<LongConsumer> erasures = ConcurrentHashMap.newKeySet();
 
   /** The retention of an open replica. */
   public interface Retention {
@@ -50,6 +52,11 @@ public final class SkippedTime {
   /** The open replicas, which add and remove themselves. */
   public Set<Retention> replicas() {
     return replicas;
+  }
+
+  /** The erasures of the open replicas, which hear of the nanoseconds of a skip beforehand. */
+  public Set<LongConsumer> erasures() {
+    return erasures;
   }
 
   public void add(Renewer lease) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
@@ -68,6 +69,7 @@ final class ArchiveWriter implements AutoCloseable {
   private LogFile file;
   private FileAppender writer;
   private LogPosition last;
+  private boolean followsErasure; // a new file begins then, so that a prune can take all before
   private LogRun noted;
   private long notedNanos;
   private long unnotedBytes;
@@ -81,6 +83,7 @@ final class ArchiveWriter implements AutoCloseable {
     this.noted = run;
     this.notedNanos = ticker.nanos() - NOTE_NANOS;
     this.last = tip.last();
+    this.followsErasure = tip.lastCommand().filter(ArchiveWriter::isErasure).isPresent();
     this.listing = plan.listing();
     this.isInBucket = BackupStorage.isBucket(folder);
     this.blobs = new BlobIndex(folder, false);
@@ -165,7 +168,7 @@ final class ArchiveWriter implements AutoCloseable {
   /** Adds the next entry with its blobs; false, without the entry, if a blob is on no replica. */
   boolean add(LogReplay.Entry entry, BackupBlobs.Source source, Cancellation cancel)
       throws IOException {
-    if (writer.isFull() || (fileBegins.contains(last) && !file.begin().equals(last))) {
+    if (writer.isFull() || ((followsErasure || fileBegins.contains(last)) && !file.begin().equals(last))) {
       beginFile();
     }
     Path directory = BackupBlobs.directory(file);
@@ -177,7 +180,12 @@ final class ArchiveWriter implements AutoCloseable {
     wanted.forEach(blob -> blobs.add(blob, directory));
     unnotedBytes += LogFile.append(entry, writer);
     last = entry.position();
+    followsErasure = isErasure(entry);
     return true;
+  }
+
+  private static boolean isErasure(LogReplay.Entry entry) {
+    return entry.command() != null && Commands.isErase(entry.command());
   }
 
   /* A bucket loses its oldest objects first, to a lifecycle rule. */

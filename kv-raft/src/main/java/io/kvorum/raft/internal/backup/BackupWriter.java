@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import java.nio.ByteBuffer;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
@@ -176,7 +177,9 @@ public final class BackupWriter implements CheckpointExport.Note {
             ? List.of()
             : BlobReads.keys(
                 (range, visitor) -> records.forEachState(range, visitor::accept), lost);
-    return BackupManifest.encode(timestamp, history, wanted.size() - lost.size(), lost, keys);
+    byte[] erased = records.get(StoreKeys.erased());
+    long erasedTs = erased == null ? 0 : ByteBuffer.wrap(erased).getLong();
+    return BackupManifest.encode(timestamp, erasedTs, history, wanted.size() - lost.size(), lost, keys);
   }
 
   /* A file may have been damaged before its checkpoint hashed it. */

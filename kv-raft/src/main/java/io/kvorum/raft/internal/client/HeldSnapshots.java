@@ -50,6 +50,7 @@ public final class HeldSnapshots {
   private record Standing(long id, Snapshot oldest) {}
 
   private final Scheduler scheduler;
+  private final boolean isOfMove;
   private final AtomicLong renewals = new AtomicLong();
   private final ShortLock lock = new ShortLock();
 
@@ -59,6 +60,12 @@ public final class HeldSnapshots {
   private boolean isTicking;
 
   public HeldSnapshots(Scheduler scheduler) {
+    this(scheduler, false);
+  }
+
+  /** An erasure waits for the snapshots of a move, and is not refused for them. */
+  public HeldSnapshots(Scheduler scheduler, boolean isOfMove) {
+    this.isOfMove = isOfMove;
     this.scheduler = scheduler;
   }
 
@@ -236,6 +243,7 @@ public final class HeldSnapshots {
           .setId(holdId)
           .setTimestamp(timestamp)
           .setHolder(ProcessName.own().label())
+          .setEndsByItself(isOfMove || origin == null)
           .setEnds(ends);
     }
 

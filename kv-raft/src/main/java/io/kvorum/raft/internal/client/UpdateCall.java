@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.KvException;
+import java.util.EnumSet;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
@@ -113,6 +115,9 @@ final class UpdateCall {
     Outcome.Unmet refusal = unmet;
     if (refusal == null) {
       Outcome.Updated done = Objects.requireNonNull(updated);
+      if (done.numbers().isEmpty() && updates.stream().anyMatch(UpdateCall::hasNumber)) {
+        throw new KvException("the updates were applied, but an erasure has removed their results");
+      }
       return UpdateResult.applied(done.hasWritten() ? decided : null, done.numbers());
     }
     return UpdateResult.unmet(
@@ -130,6 +135,10 @@ final class UpdateCall {
         : group
             .getAsync(keyOf(refusal), ReadOptions.at(refusal.ts()), deadline)
             .thenApply(found -> UpdateResult.unmet(refusal.index(), found));
+  }
+
+  private static boolean hasNumber(Update update) {
+    return EnumSet.of(Update.Kind.ADD, Update.Kind.MIN, Update.Kind.MAX).contains(update.kind());
   }
 
   private byte[] keyOf(Outcome.Unmet refusal) {

@@ -151,6 +151,7 @@ public final class ClusterMonitor implements AdditionalGroups {
         .failure()
         .ifPresent(why -> status.setFailure(String.valueOf(why.getMessage())));
     replica.health().brokenLink().ifPresent(status::setBrokenLink);
+    replica.erasure().status().ifPresent(status::setErasure);
     RaftGroup.Configuration members = replica.server().configuration();
     return members.index() < 0
         ? status

@@ -25,7 +25,7 @@ public final class AuditEvent {
 
   /** The actions that a node logs when it takes them. */
   private static final Set<String> OF_NODES =
-      Set.of("restore", "recover", "add-member", "remove-member", "drain");
+      Set.of("restore", "recover", "add-member", "remove-member", "drain", "erase");
 
   private final AuditProto content;
   private final Origin origin;

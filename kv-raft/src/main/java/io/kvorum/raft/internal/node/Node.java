@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.raft.internal.node.replica.GroupErasure;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.group.health.AdditionalGroups;
@@ -283,6 +284,11 @@ public final class Node<E extends NodeExtension> {
     @Override
     public boolean isPlacedAsNew() {
       return extension.isPlacedAsNew(group);
+    }
+
+    @Override
+    public Optional<GroupErasure> firstErasure() {
+      return Optional.of(replicas.first().erasure());
     }
 
     @Override

@@ -280,6 +280,11 @@ public final class RatisGroup implements RaftGroup {
   }
 
   @Override
+  public long endLogFile() {
+    return RatisInternals.closeOpenSegment(log());
+  }
+
+  @Override
   public long fsyncedIndex() {
     return division.getRaftLog().getFlushIndex();
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.File;
 import java.lang.invoke.MethodHandles;
@@ -187,6 +188,22 @@ final class RatisInternals {
       method(LogSegment.class, "evictCache").invoke(segment);
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed(OWN_CACHES, e);
+    }
+  }
+
+  /** Closes the open file of a log, as Ratis does for a checkpoint. Returns the log's last index. */
+  static long closeOpenSegment(RaftLog log) {
+    try (var _ = ((RaftLogBase) log).writeLock()) {
+      Object cache = valueOf(log, "cache");
+      Object writer = valueOf(log, "fileLogWorker");
+      Object open = method(cache.getClass(), "getOpenSegment").invoke(cache);
+      if (open != null && (boolean) method(LogSegment.class, "hasEntries").invoke(open)) {
+        method(writer.getClass(), "closeLogSegment", LogSegment.class).invoke(writer, open);
+        method(cache.getClass(), "rollOpenSegment", boolean.class).invoke(cache, false);
+      }
+      return log.getNextIndex() - 1;
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot close the open file of the Raft log", e);
     }
   }
 

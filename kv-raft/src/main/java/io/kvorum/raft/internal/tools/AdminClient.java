@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tools;
 
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.time.Instant;
+import io.kvorum.raft.internal.cluster.ErasureState;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
@@ -303,6 +307,34 @@ public final class AdminClient implements AutoCloseable {
         call(
             CallEffect.CHANGES,
             CallProto.newBuilder().setRaiseLevel(Protos.pair(level, timeout.toMillis())));
+  }
+
+  /**
+   * See {@link io.kvorum.raft.KvCluster#erase}.
+   *
+   * @param patience how long to wait for the end; any node can tell how far it is
+   * @param progress is told what the erasure waits for, after each look
+   */
+  public Instant erase(Duration patience, Consumer<String> progress) {
+    long wishTs = call(CallEffect.CHANGES, CallProto.newBuilder().setErase(0)).getTimestamp();
+    BooleanSupplier hasTime = scheduler.lasting(patience.toMillis());
+    while (true) {
+      String waitsFor;
+      try {
+        ResultProto state = call(CallEffect.READS, CallProto.newBuilder().setErase(wishTs));
+        if (!state.getMore()) {
+          return new ErasureState(state.getTimestamp(), true, "").erasedBefore();
+        }
+        waitsFor = state.getText();
+      } catch (UnavailableException e) {
+        waitsFor = "an answer: " + e.getMessage();
+      }
+      if (!hasTime.getAsBoolean()) {
+        throw ErasureState.goesOn(waitsFor);
+      }
+      progress.accept(waitsFor);
+      scheduler.pause(POLL_NANOS, "while erasing; the erasure goes on");
+    }
   }
 
   /** See {@link io.kvorum.raft.KvCluster#pause}. */

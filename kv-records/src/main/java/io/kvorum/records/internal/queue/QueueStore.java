@@ -300,8 +300,13 @@ public final class QueueStore {
   /** Deletes a job that is neither claimed nor dead. A claim reads the same ticket, so one wins. */
   public boolean cancel(Transaction tx, String jobId) {
     JobReader.Located job = JobReader.of(this, tx).locate(JobIds.encode(jobId));
-    if (job == null || !job.isPending()) {
-      return false;
+    return job != null && job.isPending() && delete(tx, job);
+  }
+
+  /** Deletes a job in any state, and returns true. The worker of a running job loses its claim. */
+  boolean delete(Transaction tx, JobReader.Located job) {
+    if (job.letter() != null) {
+      return resolve(tx, job.ticket().jobId(), false);
     }
     JobTicket ticket = job.ticket();
     byte[] ticketKey = key(job.path());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import org.rocksdb.MutableDBOptions;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
@@ -42,11 +43,13 @@ import org.rocksdb.WriteOptions;
 public final class Database implements RecordReader, AutoCloseable {
 
   private static final byte[] NO_ROOM = {};
+  private static final int MANIFEST_GROWTH_PERCENT = 500; // RocksDB's default
 
   private final FailStop failStop;
   private final DatabaseOptions options;
   private final NativeStack natives;
   private final RocksDB db;
+  private final Path directory;
   private final ReadOptions reads;
   private final ReadOptions flushedReads;
   private final ReadOptions cachedReads;
@@ -73,12 +76,14 @@ public final class Database implements RecordReader, AutoCloseable {
       DatabaseOptions options,
       NativeStack natives,
       RocksDB db,
+      Path directory,
       Durability durability,
       @Nullable BlockCache cache) {
     this.failStop = failStop;
     this.options = options;
     this.natives = natives;
     this.db = db;
+    this.directory = directory;
     this.traffic = new CacheTraffic(options.memory(), options::cacheUsage);
     this.scans =
         new Scans(
@@ -139,7 +144,7 @@ public final class Database implements RecordReader, AutoCloseable {
           List.of(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, made.family()));
       RocksDB db =
           natives.own(RocksDB.open(dbOptions, NativePath.of(dir), families, new ArrayList<>()));
-      return new Database(failStop, made, natives, db, durability, cache);
+      return new Database(failStop, made, natives, db, dir, durability, cache);
     } catch (RocksDBException | RuntimeException e) {
       natives.close();
       made.close();
@@ -331,6 +336,31 @@ public final class Database implements RecordReader, AutoCloseable {
     }
   }
 
+  /** As {@link #flush}, into a new MANIFEST: the old one has the bounding keys of deleted files. */
+  public void flushToNewManifest() {
+    limitManifest(0, 0);
+    flush();
+    limitManifest(options.database().maxManifestFileSize(), MANIFEST_GROWTH_PERCENT);
+  }
+
+  /* The builder of RocksJava knows neither option. */
+  private void limitManifest(long bytes, int growthPercent) {
+    String[] names = {"max_manifest_file_size", "max_manifest_space_amp_pct"};
+    try {
+      var made = MutableDBOptions.class.getDeclaredConstructor(String[].class, String[].class);
+      made.setAccessible(true);
+      db.setDBOptions(made.newInstance(names, new String[] {"" + bytes, "" + growthPercent}));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of RocksJava is not supported", e);
+    } catch (RocksDBException e) {
+      throw failStop.fail("beginning a new MANIFEST", e);
+    }
+  }
+
+  public Path directory() {
+    return directory;
+  }
+
   /** Merges all table files. */
   public void mergeFiles() {
     try {
@@ -345,10 +375,14 @@ public final class Database implements RecordReader, AutoCloseable {
    *
    * @param from null: from the first key
    * @param to null: to the last key
+   * @param all rewrites the files of the last level too, whatever lay above them
    * @return false if it was cancelled
    */
-  public boolean compact(byte @Nullable [] from, byte @Nullable [] to) {
-    return compact(from, to, BottommostLevelCompaction.kIfHaveCompactionFilter);
+  public boolean compact(byte @Nullable [] from, byte @Nullable [] to, boolean all) {
+    return compact(
+        from,
+        to,
+        all ? BottommostLevelCompaction.kForce : BottommostLevelCompaction.kIfHaveCompactionFilter);
   }
 
   /** Whether {@link #compactSkipped} may have work. May be asked of a closed database. */

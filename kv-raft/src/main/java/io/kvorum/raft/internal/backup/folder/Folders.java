@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup.folder;
 
+import io.kvorum.raft.internal.backup.format.RestorePlan;
+import io.kvorum.fsm.wire.Commands;
+import java.util.LongSummaryStatistics;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
@@ -46,6 +49,31 @@ public final class Folders {
     List<Path> groups = new ArrayList<>(List.of(folder));
     groups.addAll(RestorePoint.areIn(folder) ? RestorePoints.folders(folder) : List.of());
     return groups;
+  }
+
+  /** See {@link io.kvorum.raft.backup.BackupFolder#erasedBefore}. */
+  public static long erasedTs(Path folder) throws IOException {
+    LongSummaryStatistics erased = new LongSummaryStatistics();
+    for (Path group : groups(folder)) {
+      RestorePlan plan = new RestorePlan(group);
+      plan.backups().forEach(backup -> erased.accept(backup.erasedTs()));
+      plan.damaged().forEach((backup, why) -> erased.accept(0));
+      // What an archived command holds has ended no sooner than the first of them was written.
+      long before = erased.getCount();
+      for (int i = 0; i < plan.files().size() && erased.getCount() == before; i++) {
+        var _ =
+            plan.files()
+                .get(i)
+                .read(
+                    (file, entry) -> {
+                      if (entry.command() != null) {
+                        erased.accept(Commands.decode(entry.command()).clockHint());
+                      }
+                      return entry.command() == null;
+                    });
+      }
+    }
+    return erased.getCount() == 0 ? 0 : erased.getMin();
   }
 
   private static Set<Path> listing(Path folder) throws IOException {

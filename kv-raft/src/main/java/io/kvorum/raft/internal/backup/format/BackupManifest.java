@@ -46,6 +46,7 @@ import java.util.stream.Stream;
 /**
  * A backup, as its file {@code BACKUP} describes it.
  *
+ * @param erasedTs it holds nothing that had ended by then; 0 if its store was never erased
  * @param blobs the number of its blobs; empty in a backup of release 0.3 or earlier
  * @param lostBlobs hashes of the blobs that no replica had when it was taken
  * @param lostKeys the keys that need these blobs
@@ -53,6 +54,7 @@ import java.util.stream.Stream;
 public record BackupManifest(
     Backup backup,
     HistoryName history,
+    long erasedTs,
     OptionalInt blobs,
     Set<String> lostBlobs,
     List<byte[]> lostKeys) {
@@ -97,6 +99,7 @@ public record BackupManifest(
               .map(HistoryName::decode)
               .findFirst()
               .orElseGet(() -> storedHistory(backup)),
+          values(text, "erased").mapToLong(Long::parseLong).findFirst().orElse(0),
           values(text, "parts").mapToInt(Integer::parseInt).findFirst(),
           values(text, "lost-part").collect(Collectors.toSet()),
           values(text, "lost-key").map(HexFormat.of()::parseHex).toList());
@@ -183,10 +186,11 @@ public record BackupManifest(
   }
 
   public static byte[] encode(
-      long timestamp, HistoryName history, int blobs, Set<Blob> lostBlobs, List<byte[]> lostKeys) {
+      long timestamp, long erasedTs, HistoryName history, int blobs, Set<Blob> lostBlobs, List<byte[]> lostKeys) {
     StringBuilder text = new StringBuilder(HEAD);
     text.append("commit ").append(timestamp).append('\n');
     text.append("history ").append(history.encode()).append('\n');
+    text.append(erasedTs == 0 ? "" : "erased " + erasedTs + "\n");
     text.append("parts ").append(blobs).append('\n');
     lostBlobs.forEach(blob -> text.append("lost-part ").append(blob.sha256()).append('\n'));
     lostKeys.forEach(

@@ -62,6 +62,8 @@ final class RouteCalls {
               Duration.ofMillis(call.getRaiseLevel().getSecond()));
           return ResultProto.newBuilder();
         });
+    dispatcher.onAuditedCall(
+        KindCase.ERASE, threads, (call, origin) -> new ClusterErasure(groups).answer(call.getErase(), origin));
     dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -51,6 +52,7 @@ public final class BlobRepair implements AutoCloseable {
 
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
+  private static final long WRITER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final int FAILURES = 3;
   private static final long CLOSE_MILLIS = 10_000;
 
@@ -64,7 +66,7 @@ public final class BlobRepair implements AutoCloseable {
   private final Worker worker;
   private volatile boolean isStarted;
 
-  // Confined to the worker.
+  // Of the worker, or guarded by this.
   private Set<String> unwanted = Set.of(); // by the first scan of a round
   private Set<String> closedBefore = Set.of();
   private long pollingNanos; // in this turn
@@ -196,7 +198,41 @@ public final class BlobRepair implements AutoCloseable {
 
   // ---- garbage blobs ---------------------------------------------------------------------------
 
-  private void deleteUnwanted() throws IOException {
+  /**
+   * Runs a whole round of deletion now, in the calling thread.
+   *
+   * @return false if garbage may be left, because a value is being written or read
+   */
+  public synchronized boolean deleteNow() throws IOException {
+    if (store.isEmpty()) {
+      return true;
+    }
+    unwanted = Set.of();
+    store.beginRound();
+    Optional<long[]> first = referenced(scheduler.deadline(CATCH_UP_TIMEOUT));
+    if (first.isEmpty()) {
+      return false;
+    }
+    Set<String> garbage = store.find(hash -> !isIn(first.get(), hash));
+    Optional<long[]> second =
+        readers.keepAllSince(scheduler.nanos())
+            ? Optional.empty()
+            : referenced(scheduler.deadline(CATCH_UP_TIMEOUT));
+    if (second.isPresent()) {
+      long[] read = readers.kept().sorted().toArray();
+      garbage.removeIf(hash -> isIn(second.get(), hash));
+      for (String hash : Set.copyOf(garbage)) {
+        if (!isIn(read, hash)) {
+          var _ = store.delete(hash); // else it belongs to a new value
+          garbage.remove(hash);
+        }
+      }
+      store.syncNames();
+    }
+    return garbage.isEmpty();
+  }
+
+  private synchronized void deleteUnwanted() throws IOException {
     long now = scheduler.nanos();
     if (now - polledNanos < deleteNanos || store.isEmpty()) {
       return;
@@ -225,6 +261,12 @@ public final class BlobRepair implements AutoCloseable {
    * be told now. Two blobs with the same first digits would only keep one of them for longer.
    */
   private Optional<long[]> wanted() {
+    return referenced(scheduler.passed())
+        .map(found -> LongStream.concat(LongStream.of(found), readers.kept()).sorted().toArray());
+  }
+
+  /* The same without the readers. Waits until the deadline for values that are being written. */
+  private Optional<long[]> referenced(Deadline written) {
     Map<String, BlobUser> all = Map.copyOf(users);
     Set<String> closed = new TreeSet<>(groups.get());
     closed.removeAll(all.keySet());
@@ -243,11 +285,13 @@ public final class BlobRepair implements AutoCloseable {
     LongStream.Builder wanted = LongStream.builder();
     for (BlobUser user : all.values()) {
       long begun = user.catchUp(scheduler.deadline(CATCH_UP_TIMEOUT));
-      if (poll(user, blob -> wanted.add(BlobReaders.digits(blob.sha256()))) <= begun) {
-        return Optional.empty();
+      while (poll(user, blob -> wanted.add(BlobReaders.digits(blob.sha256()))) <= begun) {
+        if (written.hasPassed() || !rest(WRITER_NANOS)) {
+          return Optional.empty();
+        }
       }
     }
-    return Optional.of(LongStream.concat(wanted.build(), readers.kept()).sorted().toArray());
+    return Optional.of(wanted.build().sorted().toArray());
   }
 
   private static boolean isIn(long[] wanted, String sha256) {

@@ -167,7 +167,7 @@ public final class BlobStore implements LocalBlobs {
 
   /* After a failed fsync it is unknown which names will outlive a power loss, so the failure is
    * final. */
-  private void syncNames() throws IOException {
+  void syncNames() throws IOException {
     long own = renames.incrementAndGet();
     Blocking.lock(sync);
     try {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.disk;
 
+import io.kvorum.store.rocks.StoreErasure;
 import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.raft.internal.group.write.DiskReserve;
@@ -202,6 +203,37 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
           name,
           before,
           store.fileBytes());
+    }
+  }
+
+  /**
+   * Rewrites the store's files for an erasure, in the calling thread.
+   *
+   * @return what that waits for; empty if it is done
+   */
+  public Optional<String> rewrite(StoreErasure erasure) throws IOException {
+    CompletableFuture<?> own = new CompletableFuture<>();
+    synchronized (this) {
+      reserve.poll();
+      if (!mayCompact()) {
+        return Optional.of(damage.isPresent() ? "a repair" : "free disk space");
+      } else if (!running.isDone()) {
+        return Optional.of("another compaction");
+      }
+      running = own;
+    }
+    try {
+      repair.clear();
+      boolean isDone =
+          erasure.rewrite(
+              SLICE_BYTES,
+              () -> {
+                renewCheckpoint();
+                return mayCompact();
+              });
+      return isDone ? Optional.empty() : Optional.of("a compaction that was broken off");
+    } finally {
+      own.complete(null);
     }
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.health;
 
+import io.kvorum.fsm.interpret.LogTime;
+import java.util.function.LongSupplier;
 import io.kvorum.raft.internal.group.maintenance.SnapshotHolds;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
@@ -26,6 +28,7 @@ public final class Statistics {
   private final Counts counts;
   private final Supplier<NodeStatistics.Memory> memory;
   private final DiskUse disk;
+  private final LongSupplier erasedTs;
   private final Supplier<Optional<Instant>> certificateEnd;
 
   /**
@@ -42,7 +45,9 @@ public final class Statistics {
       Counts counts,
       Supplier<NodeStatistics.Memory> memory,
       DiskUse disk,
-      Supplier<Optional<Instant>> certificateEnd) {
+      Supplier<Optional<Instant>> certificateEnd,
+ LongSupplier erasedTs) {
+ this.erasedTs = erasedTs;
     this.cluster = cluster;
     this.server = server;
     this.applied = applied;
@@ -67,7 +72,8 @@ public final class Statistics {
         memory.get(),
         disk.now(),
         certificateEnd.get(),
-        holds.oldest());
+        holds.oldest(),
+ Instant.ofEpochMilli(LogTime.millisOf(erasedTs.getAsLong())));
   }
 
   private NodeStatistics.Raft raft() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.log;
 
+import io.kvorum.store.DurableFiles;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
@@ -36,6 +37,15 @@ public final class StoredLog {
       }
     }
     return Optional.empty();
+  }
+
+  /** Whether no file holds an entry up to this index, for good. The log may be open. */
+  public static boolean beginsAfter(Path directory, long index) throws IOException {
+    List<Segment> segments = Segment.in(directory);
+    if (!segments.isEmpty()) {
+      DurableFiles.sync(directory);
+    }
+    return segments.stream().allMatch(segment -> segment.start() > index);
   }
 
   /** The last entry that names the members, committed or not; empty if the log holds none. */

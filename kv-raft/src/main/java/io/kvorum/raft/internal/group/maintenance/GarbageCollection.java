@@ -20,7 +20,7 @@ final class GarbageCollection {
   private final Ticker ticker;
 
   /** Up to here everything is collected; -1: not known. */
-  private long collectedTo = -1;
+  private volatile long collectedTo = -1;
 
   /**
    * @param rest waits for the given number of nanoseconds, or less
@@ -29,6 +29,11 @@ final class GarbageCollection {
     this.store = store;
     this.rest = rest;
     this.ticker = ticker;
+  }
+
+  /** Any thread. */
+  long collectedTo() {
+    return collectedTo;
   }
 
   /**

@@ -138,11 +138,26 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
   }
 
   private long highestWatermark() {
-    long seen = newestCommits.seen(retentionNanos(), due.store().lastCommitTs());
-    if (retentionNanos() - knowsHoldsAt < 0) {
-      return 0;
-    }
-    return Math.min(seen, holds.oldest().map(NodeStatistics.Snapshot::timestamp).orElse(seen));
+    return Math.min(newestCommits.seen(retentionNanos(), due.store().lastCommitTs()), heldTs());
+  }
+
+  /** The highest watermark that open snapshots allow; 0 while this replica may not know them all. */
+  public long heldTs() {
+    return retentionNanos() - knowsHoldsAt < 0
+        ? 0
+        : holds.oldest().map(NodeStatistics.Snapshot::timestamp).orElse(Long.MAX_VALUE);
+  }
+
+  /** The highest watermark that the retention allows. */
+  public long retainedTs() {
+    return Math.min(
+        newestCommits.seen(retentionNanos(), due.store().lastCommitTs()),
+        LogTime.before(LogTime.ofMillis(clock.millis()), due.retentionMillis()));
+  }
+
+  /** Whether the versions that had ended by a timestamp were collected. */
+  public boolean hasCollected(long ts) {
+    return collection.collectedTo() >= ts;
   }
 
   /* The monotonic time by which the retention passes. */

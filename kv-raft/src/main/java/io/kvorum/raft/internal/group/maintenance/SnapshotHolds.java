@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.maintenance;
 
+import java.util.function.Predicate;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.internal.call.ShortLock;
@@ -48,7 +49,7 @@ public final class SnapshotHolds {
 
   private final Map<Long, Hold> holds = new HashMap<>(); // guarded by lock
 
-  private record Hold(long timestamp, String holder, long openedNanos, long renewedNanos) {}
+  private record Hold(long timestamp, String holder, boolean endsByItself, long openedNanos, long renewedNanos) {}
 
   /**
    * @param isDiskTight whether this replica will soon refuse writes for want of space
@@ -92,6 +93,7 @@ public final class SnapshotHolds {
           new Hold(
               hold.getTimestamp(),
               holder.substring(0, Math.min(holder.length(), MAX_HOLDER_CHARS)),
+ hold.getEndsByItself(),
               now - TimeUnit.NANOSECONDS.convert(open),
               now));
     }
@@ -109,10 +111,19 @@ public final class SnapshotHolds {
 
   /** The snapshot with the lowest timestamp. */
   public Optional<NodeStatistics.Snapshot> oldest() {
+    return oldest(hold -> true);
+  }
+
+  /** The same of the snapshots that an application must close. */
+  public Optional<NodeStatistics.Snapshot> oldestOfApplication() {
+    return oldest(hold -> !hold.endsByItself());
+  }
+
+  private Optional<NodeStatistics.Snapshot> oldest(Predicate<Hold> counts) {
     try (var _ = lock.hold()) {
       long now = ticker.nanos();
       holds.values().removeIf(hold -> now - hold.renewedNanos() >= TIME_TO_LIVE.toNanos());
-      return holds.values().stream()
+      return holds.values().stream().filter(counts)
           .min(
               Comparator.comparingLong(Hold::timestamp)
                   .thenComparingLong(hold -> hold.openedNanos() - now))

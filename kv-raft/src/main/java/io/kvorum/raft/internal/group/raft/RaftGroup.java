@@ -138,6 +138,15 @@ public interface RaftGroup {
   /** Index of the last entry that this replica knows to be committed. */
   long commitIndex();
 
+  /**
+   * Has the next entry begin a new file, because the log is cut by whole files.
+   *
+   * @return the last index before that entry
+   */
+  default long endLogFile() {
+    return lastIndex();
+  }
+
   /** Whether the log holds the entry at this position. */
   boolean holds(LogPosition position);
 

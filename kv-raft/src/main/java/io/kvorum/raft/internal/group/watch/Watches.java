@@ -68,6 +68,16 @@ public final class Watches extends Subscriptions {
         && open.stream().allMatch(one -> one.isIdle() || !one.hasDemand() || one.position() >= ts);
   }
 
+  /** Whether a watch would miss commits if the watermark rose to this timestamp. */
+  public boolean isBehind(long ts) {
+    return !idle.hasReached(ts) || hasSlow(ts);
+  }
+
+  /** Whether a subscriber, of whichever group, has commits up to this timestamp still to take. */
+  public boolean hasSlow(long ts) {
+    return open.stream().anyMatch(one -> !one.isIdle() && one.position() < ts);
+  }
+
   /** An empty feed for the idle watches of a client. */
   public IdleWatches.Feed feed() {
     return idle.feed();

@@ -38,6 +38,7 @@ final class Urgency {
     return request instanceof Request.Clock
         || request instanceof Request.BeginHistory
         || request instanceof Request.RaiseLevel
+        || request instanceof Request.Erase
         || request instanceof Request.Commit
         || request instanceof Request.Abort
         || request instanceof Request.Settled;

@@ -102,6 +102,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   private final ServerStop stop;
   private final Closer opened;
   private final Maintenance maintenance;
+  private final GroupErasure erasure;
   private final Worker ownerSweeps;
   private final DivergenceCheck divergence;
   private final PeerLinks links;
@@ -228,6 +229,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         ReplicaDisk.of(
             context, state, handle, writeSide.submitter, memberSide.leadership, progress);
     this.maintenance = newMaintenance();
+    this.erasure = new GroupErasure(this, owner, maintenance, disk.files());
     this.ownerSweeps = opened.add(scheduler.worker(this::sweepOwners));
     this.divergence = newDivergenceCheck();
     this.caughtUp =
@@ -258,6 +260,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     handle.port().checks().add(context.group().cluster(), memberSide.eligibilityCheck);
     this.dispatcher = new Dispatcher(identities, handle.port().first().identities(), owner::mark);
     readSide.readCalls.register(dispatcher);
+    erasure.register(dispatcher);
     dispatcher.atOnce(PeerRequest.Checksums.class, (ask, sender) -> divergence.answer(ask));
     new PeerHandlers(
             this,
@@ -346,7 +349,8 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
             new StoreUse(state.store())::fileBytes,
             context.reserve(),
             scheduler),
-        context.settings().transport()::expires);
+        context.settings().transport()::expires,
+ erasure::erasedTs);
   }
 
   private GroupWrites newWrites() {
@@ -403,6 +407,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     maintenance.start();
     ownerSweeps.startAfter(OwnerSweep.NOTICE.toNanos());
     disk.start(scheduler);
+    erasure.start();
     progress.start();
     context.blobRepair().add(context.group().cluster(), readSide.groupBlobs);
     state.events().watchTerms(caughtUp::termApplied);
@@ -630,6 +635,10 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     return writeSide.submitter.arbiter().hotKeys();
   }
 
+  public GroupErasure erasure() {
+    return erasure;
+  }
+
   public Watches watches() {
     return readSide.watches;
   }
@@ -778,6 +787,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     memberSide.close();
     maintenance.close();
     disk.close();
+    erasure.close(); // after the disk, which cancels its compaction
     readSide.readCalls.close();
   }
 }

@@ -106,7 +106,7 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
     return steps % 2 != 0 ? steps : ~steps;
   }
 
-  private static void advance(ReplicaState state, Submitter submitter) {
+  static void advance(ReplicaState state, Submitter submitter) {
     Deadline deadline = state.scheduler().deadline(ENTRY_TIMEOUT);
     Object _ =
         Waiting.until(

@@ -51,6 +51,11 @@ public interface ReplicaOwner {
     return false;
   }
 
+  /** The erasure of the first group, whose wishes an additional group follows. */
+  default Optional<GroupErasure> firstErasure() {
+    return Optional.empty();
+  }
+
   /** The log has replaced the catalog in the replica's store. */
   default void catalogChanged() {}
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.resources;
 
+import java.util.concurrent.Semaphore;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.internal.group.Audit;
@@ -28,6 +29,7 @@ import java.util.concurrent.ExecutorService;
  * @param blobs of large values
  * @param blobRepair keeps the blobs in step with the groups
  * @param scrubber verifies the files of all groups
+ * @param rewrites lets one group at a time rewrite its files for an erasure
  * @param logs bounds the logs of all groups on the disk
  * @param writes bounds the writes in flight of all groups
  */
@@ -44,6 +46,7 @@ public record NodeContext(
     NodeBlobs blobs,
     BlobRepair blobRepair,
     Scrubber scrubber,
+    Semaphore rewrites,
     LogBudget logs,
     WriteBudget writes) {
 
@@ -109,6 +112,7 @@ public record NodeContext(
         blobs,
         blobRepair,
         opened.add(Scrubber.start(scheduler, blobStore)),
+        new Semaphore(1),
         new LogBudget(scheduler),
         new WriteBudget(settings.maxRequests(), settings.maxBytes()));
   }
@@ -132,6 +136,7 @@ public record NodeContext(
         blobs,
         blobRepair,
         scrubber,
+        rewrites,
         logs,
         writes);
   }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param checkpoints how much of the log lies between two checkpoints
  * @param diskReserveBytes what must be left on the disk for a write to be taken
  * @param retention how long old versions can be read, if this replica leads
+ * @param eraseWithin how long deleted data may stay in files, if this replica leads
  * @param freeBytes tells what is left on the disk of the data directory
  * @param sessionTimeToLive how long a session of the node lives without a sign of life
  * @param uploadTimeToLive how long a value that is written in parts lives without progress
@@ -51,6 +52,7 @@ public record NodeSettings(
     long maxBytes,
     long diskReserveBytes,
     Duration retention,
+    Duration eraseWithin,
     LongSupplier freeBytes,
     Duration sessionTimeToLive,
     Duration uploadTimeToLive,
@@ -131,6 +133,7 @@ public record NodeSettings(
         maxBytes,
         diskReserveBytes,
         retention,
+        eraseWithin,
         freeBytes,
         sessionTimeToLive,
         uploadTimeToLive,

@@ -88,7 +88,7 @@ record Authorization(Identities members, Identities nodes) {
           Right.READ;
       case ARCHIVE, MOMENT, DIAGNOSIS, FINDINGS, SIZES, HOLD -> Right.READ;
       case AUDIT -> Right.WRITE;
-      case TASK, TASK_RESULT, GROUP_STEP -> Right.ADMIN;
+      case TASK, TASK_RESULT, GROUP_STEP, ERASE, ERASE_STEP -> Right.ADMIN;
       case RELOCATE, MOVE, SPLIT, BALANCE, DRAIN, PLACEMENT, RAISE_LEVEL, KIND_NOT_SET ->
           Right.ADMIN;
     };

@@ -115,7 +115,7 @@ final class RangeMigration {
   long run(long after) {
     // The copy may outlast the retention.
     Runnable release =
-        new HeldSnapshots(from.scheduler())
+        new HeldSnapshots(from.scheduler(), true)
             .open(
                 () -> List.of(from.access()), new ReadOptions.At(from.lastCommitTs()), deadline());
     throttle.start(remaining);
