@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
-import io.kvorum.cli.data.EraseCommand;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.SyncMode;
@@ -12,6 +11,7 @@ import io.kvorum.cli.chaos.ChaosCommand;
 import io.kvorum.cli.check.CheckCommand;
 import io.kvorum.cli.console.ConsoleCommand;
 import io.kvorum.cli.data.DeleteCommand;
+import io.kvorum.cli.data.EraseCommand;
 import io.kvorum.cli.data.GetCommand;
 import io.kvorum.cli.data.KeySpaceOptions;
 import io.kvorum.cli.data.PutCommand;

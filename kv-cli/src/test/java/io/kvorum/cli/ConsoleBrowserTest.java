@@ -415,6 +415,7 @@ final class ConsoleBrowserTest {
                 node -> node.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4)));
         WebConsole console = consoleOf(cluster)) {
       page.open(console.address()).sees("#backups", "No node keeps backups");
+      page.sees("#erasure .age", "ago");
       cluster.running().forEach(node -> node.keepClusterBackups(backups, Duration.ofDays(1)));
       KvNode node = cluster.awaitLeader();
       await().atMost(PATIENCE).until(() -> node.backupStatus().orElseThrow().problem().isPresent());

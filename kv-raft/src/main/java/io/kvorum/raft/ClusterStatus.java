@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import java.time.Instant;
-import io.kvorum.raft.internal.cluster.ErasureState;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.raft.internal.cluster.ClusterView;
+import io.kvorum.raft.internal.cluster.ErasureState;
 import io.kvorum.raft.internal.cluster.placement.Layout;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;

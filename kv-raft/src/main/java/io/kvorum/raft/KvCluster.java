@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import java.time.Instant;
-import io.kvorum.raft.internal.cluster.services.ClusterErasure;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
@@ -10,10 +8,12 @@ import io.kvorum.api.internal.call.Preconditions;
 import io.kvorum.api.internal.call.StackReserve;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
+import io.kvorum.raft.internal.cluster.services.ClusterErasure;
 import io.kvorum.raft.internal.cluster.services.NodeServices;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.observe.Diagnosis;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -21,8 +21,8 @@ import java.util.SortedMap;
 /**
  * Reports the status of the cluster and controls automatic replica placement. Each call can be made
  * on any node. All calls but {@link #status}, {@link #diagnose}, {@link #lastStatus}, {@link
- * #steps}, {@link #erase} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
- * InvalidArgumentException without it. Their effect is stored in the first group; they throw
+ * #steps}, {@link #erase} and {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and
+ * throw InvalidArgumentException without it. Their effect is stored in the first group; they throw
  * UnavailableException if that group does not answer, and OutcomeUnknownException if the timeout
  * passes while it stores the change. Each call may be repeated.
  *

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records;
 
-import io.kvorum.records.internal.table.RemovedFields;
 import io.kvorum.api.BackgroundTask;
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
@@ -38,6 +37,7 @@ import io.kvorum.records.internal.table.MigrationLinks;
 import io.kvorum.records.internal.table.PhaseCheck;
 import io.kvorum.records.internal.table.PrimaryKey;
 import io.kvorum.records.internal.table.ReadCheck;
+import io.kvorum.records.internal.table.RemovedFields;
 import io.kvorum.records.internal.table.RenameCorrection;
 import io.kvorum.records.internal.table.RowMapping;
 import io.kvorum.records.internal.table.RowStore;
@@ -855,10 +855,11 @@ public final class Table<K, R extends Record> {
     }
 
     /**
-     * Declares that earlier versions have a field that this version lacks. Stored values stay until {@link Table#eraseRemovedFields}, for
-     * a rollback; only a list element that this version edits, or a record that it moves, gets the
-     * default. The values return if the name is used again. The schema stores the removal, so later
-     * versions may add fields without this declaration.
+     * Declares that earlier versions have a field that this version lacks. Stored values stay until
+     * {@link Table#eraseRemovedFields}, for a rollback; only a list element that this version
+     * edits, or a record that it moves, gets the default. The values return if the name is used
+     * again. The schema stores the removal, so later versions may add fields without this
+     * declaration.
      *
      * @param defaultValue the field's value in the rows that this version creates: a scalar, null
      *     or an empty collection. A field that has a default keeps it

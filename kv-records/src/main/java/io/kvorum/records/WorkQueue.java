@@ -3,8 +3,6 @@ package io.kvorum.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.function.Predicate;
-import io.kvorum.records.internal.queue.JobRemoval;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
@@ -21,6 +19,7 @@ import io.kvorum.records.internal.JarVersions;
 import io.kvorum.records.internal.JobEntry;
 import io.kvorum.records.internal.QueueHook;
 import io.kvorum.records.internal.queue.JobReader;
+import io.kvorum.records.internal.queue.JobRemoval;
 import io.kvorum.records.internal.queue.NodeClock;
 import io.kvorum.records.internal.queue.PayloadReader;
 import io.kvorum.records.internal.queue.QueueGauges;
@@ -43,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

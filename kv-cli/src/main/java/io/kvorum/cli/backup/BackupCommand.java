@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
-import java.time.Instant;
 import io.kvorum.cli.data.AddressOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TimeoutOption;
@@ -11,6 +10,7 @@ import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.tools.Wording;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

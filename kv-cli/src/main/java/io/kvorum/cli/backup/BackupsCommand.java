@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
-import java.time.Instant;
-import io.kvorum.raft.backup.Backup;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.data.Times;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;

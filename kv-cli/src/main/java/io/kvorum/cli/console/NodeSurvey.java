@@ -114,25 +114,23 @@ final class NodeSurvey {
     return addresses;
   }
 
-  /** Stays as it was if the node does not answer. */
-  private CompletableFuture<Map<String, Listed>> list() {
+  /** The lines of {@code kv status} about the cluster; none if the node does not answer. */
+  private CompletableFuture<Map<String, String>> list() {
     return admin
         .clusterStatus(lister)
         .orTimeout(LISTING_SECONDS, TimeUnit.SECONDS)
-        .thenApply(lines -> {
-          Map<String, Listed> listed = new TreeMap<>();
-          byId(lines, "node.").forEach((id, line) -> listed.put(id, Listed.parse(line)));
-          return listed;
-        })
-        .exceptionally(silent -> nodes);
+        .exceptionally(silent -> Map.of());
   }
 
   Object take() {
     Map<String, String> asked = addresses(nodes);
     long millis = System.currentTimeMillis();
-    CompletableFuture<Map<String, Listed>> listing = list();
+    CompletableFuture<Map<String, String>> listing = list();
     Map<String, Map<String, Report>> groups = collect(asked);
-    Map<String, Listed> listed = listing.join();
+    Map<String, String> lines = new TreeMap<>(listing.join());
+    Map<String, Listed> listed = new TreeMap<>(lines.isEmpty() ? nodes : Map.of());
+    byId(lines, "node.").forEach((id, line) -> listed.put(id, Listed.parse(line)));
+    lines.keySet().retainAll(Set.of("erased_before", "erasure_waits_for"));
     Map<String, String> addresses = addresses(listed);
     if (!addresses.equals(asked)) {
       groups = collect(addresses);
@@ -160,6 +158,7 @@ final class NodeSurvey {
                 ? null
                 : Instant.parse(clock).plusMillis(System.currentTimeMillis() - millis))
         .with("nodes", shown)
+        .with("erasure", lines)
         .with(
             "groups",
             groups.entrySet().stream()

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Command;
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.Callable;
-import java.time.Instant;
-import java.time.Duration;
-import io.kvorum.raft.internal.tools.AdminClient;
-import io.kvorum.cli.text.Terminal;
 import io.kvorum.cli.text.Shown;
-import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.tools.AdminClient;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code kv erase}. */
 @Command(
@@ -60,7 +59,8 @@ public final class EraseCommand implements Callable<Integer> {
         }
       }
       Instant erased = cluster.erase(wait, waitsFor -> show(terminal, waitsFor));
-      terminal.print("erased all that was deleted before " + erased + "; earlier backups still hold it");
+      terminal.print(
+          "erased all that was deleted before " + erased + "; earlier backups still hold it");
       return 0;
     }
   }

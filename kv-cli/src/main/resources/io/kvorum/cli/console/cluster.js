@@ -50,6 +50,7 @@ export const cluster = () => [
   allProblems(),
   panel("Nodes and groups", "nodes", survey, picture),
   panel("Backups", "backups", diagnosis, backups),
+  panel("Erasure", "erasure", survey, erasure),
   lockPanel({}),
   search("Locks", "locks", {}),
 ];
@@ -252,6 +253,18 @@ function backups({ backups: found }) {
       ["Last full backup", timeAndAge(found.backup_full)],
       ["Oldest backup", timeAndAge(found.backup_oldest)],
       keptBy,
+    ]),
+  ];
+}
+
+/** @param {Survey} survey */
+function erasure({ erasure: found }) {
+  const before = found.erased_before ?? "unknown";
+  const waitsFor = found.erasure_waits_for;
+  return [
+    facts([
+      ["Deleted data is erased up to", before === "unknown" ? before : timeAndAge(before)],
+      ["Waits for", waitsFor !== "nothing" && waitsFor],
     ]),
   ];
 }

@@ -13,7 +13,7 @@ import { panel } from "./panel.js";
  * @typedef {{name: string, leader: string | null, committed: number, voters: string[],
  *   lags: Record<string, number | null>}} Group
  * @typedef {{millis: number, clock: string | null, nodes: Member[], groups: Group[],
- *   omitted: number}} Survey
+ *   omitted: number, erasure: Query}} Survey
  * @typedef {{label: string, view: string, query: Query}} Place
  * @typedef {{parts: string[], isCritical: boolean, place: Place | null}} Finding
  *   Its parts are prose and commands in turn. A finding without a place is about nodes.

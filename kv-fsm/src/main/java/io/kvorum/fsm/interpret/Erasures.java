@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import org.jspecify.annotations.Nullable;
-import java.util.List;
-import java.util.ArrayList;
-import java.nio.ByteBuffer;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.Outcome;
-import io.kvorum.api.StoreReader;
-import io.kvorum.api.RaftBatch;
 import io.kvorum.api.ConflictKind;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The erasures of a group, as its log has them. Immutable.

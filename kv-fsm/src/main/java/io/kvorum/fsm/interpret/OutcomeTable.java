@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import java.util.List;
-import java.util.Arrays;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Outcomes;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -119,11 +119,10 @@ final class OutcomeTable {
         RecordKeys.all(RecordKeys.OUTCOMES),
         record -> {
           NavigableMap<Long, Outcome.Duplicate> outcomes = read(record.value());
-          outcomes.replaceAll(
-              (sequence, one) ->
-                  one.position().index() > index
-                      ? one
-                      : new Outcome.Duplicate(verdict(one.earlier()), one.position()));
+          outcomes.replaceAll((sequence, one) ->
+              one.position().index() > index
+                  ? one
+                  : new Outcome.Duplicate(verdict(one.earlier()), one.position()));
           byte[] erased = Outcomes.encode(outcomes);
           if (!Arrays.equals(erased, record.value())) {
             batch.putRecord(record.key(), erased);
@@ -138,7 +137,8 @@ final class OutcomeTable {
       case Outcome.Locked locked -> new Outcome.Locked(noKey, locked.holder());
       case Outcome.NotHeld _ -> new Outcome.NotHeld(noKey);
       case Outcome.Invalid _ -> new Outcome.Invalid("the write was invalid; the reason is erased");
-      case Outcome.Updated done -> new Outcome.Updated(done.commitTs(), done.hasWritten(), List.of());
+      case Outcome.Updated done ->
+          new Outcome.Updated(done.commitTs(), done.hasWritten(), List.of());
       case Outcome.Unmet unmet when unmet.found() != null ->
           new Outcome.Unmet(unmet.ts(), unmet.index(), null, true);
       default -> outcome;

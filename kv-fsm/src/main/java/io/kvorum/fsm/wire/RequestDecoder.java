@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
-import io.kvorum.fsm.wire.WireProto.EraseProto;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -11,6 +10,7 @@ import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
 import io.kvorum.fsm.wire.WireProto.ChangeOwnersProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
+import io.kvorum.fsm.wire.WireProto.EraseProto;
 import io.kvorum.fsm.wire.WireProto.FinishUploadProto;
 import io.kvorum.fsm.wire.WireProto.HandOverProto;
 import io.kvorum.fsm.wire.WireProto.LargeCopyProto;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
-import io.kvorum.fsm.wire.WireProto.EraseProto;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
@@ -10,6 +9,7 @@ import io.kvorum.fsm.wire.WireProto.ChangeOwnersProto;
 import io.kvorum.fsm.wire.WireProto.ClockProto;
 import io.kvorum.fsm.wire.WireProto.DecideProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
+import io.kvorum.fsm.wire.WireProto.EraseProto;
 import io.kvorum.fsm.wire.WireProto.FenceProto;
 import io.kvorum.fsm.wire.WireProto.FinishUploadProto;
 import io.kvorum.fsm.wire.WireProto.HandOverProto;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
-import io.kvorum.raft.internal.backup.format.CommitTimes;
-import java.time.Instant;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.internal.call.Preconditions;
@@ -11,12 +9,14 @@ import io.kvorum.raft.internal.backup.folder.FolderOwner;
 import io.kvorum.raft.internal.backup.folder.Folders;
 import io.kvorum.raft.internal.backup.folder.Pruning;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
+import io.kvorum.raft.internal.backup.format.CommitTimes;
 import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.check.StoreCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -73,14 +73,9 @@ public final class BackupFolder {
     if (!holdsBackups(dir)) {
       throw new InvalidArgumentException("there is no backup in " + dir);
     }
-    try {
-      return CommitTimes.time(
-          BackupManifest.isBackup(dir)
-              ? BackupManifest.read(dir).erasedTs()
-              : Folders.despitePruning(dir, () -> Folders.erasedTs(dir), any -> true));
-    } catch (IOException e) {
-      throw Folders.unreadable(dir, e);
-    }
+    Folders.Reading<Long> erased =
+        () -> BackupManifest.isBackup(dir) ? BackupManifest.read(dir).erasedTs() : Folders.erasedTs(dir);
+    return CommitTimes.time(Folders.despitePruning(dir, erased, any -> true));
   }
 
   /**

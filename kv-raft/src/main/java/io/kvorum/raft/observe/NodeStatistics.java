@@ -27,7 +27,7 @@ public record NodeStatistics(
     Disk disk,
     Optional<Instant> certificateEnd,
     Optional<Snapshot> oldestSnapshot,
- Instant erasedBefore) {
+    Instant erasedBefore) {
 
   /**
    * The group as this replica sees it.

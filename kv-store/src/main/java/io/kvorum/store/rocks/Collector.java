@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.codec.VersionBytes;
+import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import java.nio.ByteBuffer;
-import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.codec.StoreKeys;
+import io.kvorum.store.rocks.db.BatchRecords;
+import java.nio.ByteBuffer;
 
 /**
  * The record 'erased' of one generation, and whether its files may hold collected versions. Changed

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
-import java.util.function.Function;
-import java.util.function.LongFunction;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.store.codec.PrefixDelete;
@@ -22,6 +20,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /*

@@ -2,17 +2,18 @@
 package io.kvorum.store.rocks;
 
 import static java.util.stream.Collectors.toSet;
-import java.util.function.Supplier;
-import java.util.function.BooleanSupplier;
-import java.util.Set;
-import java.util.List;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.kvorum.store.rocks.db.Database;
-import io.kvorum.store.codec.StoreKeys;
-import io.kvorum.store.DurableFiles;
+
 import io.kvorum.api.SyncMode;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.store.codec.StoreKeys;
+import io.kvorum.store.rocks.db.Database;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * One erasure of one generation's files, in steps that may be repeated. Public for the replica; no
@@ -86,17 +87,17 @@ public final class StoreErasure {
       }
       Database db = engine.database();
       // In nowal mode the write-ahead log holds no data, and no flush replaces it.
-      String names = engine.mode() == SyncMode.NOWAL ? ".*sst|MANIFEST.*" : ".*(sst|log)|MANIFEST.*";
+      String names =
+          engine.mode() == SyncMode.NOWAL ? ".*sst|MANIFEST.*" : ".*(sst|log)|MANIFEST.*";
       replaced =
           DurableFiles.list(db.directory()).stream()
               .filter(file -> String.valueOf(file.getFileName()).matches(names))
               .toList();
       note(0); // something to flush
-      live.reading(
-          () -> {
-            live.get().database().flushToNewManifest();
-            return true;
-          });
+      live.reading(() -> {
+        live.get().database().flushToNewManifest();
+        return true;
+      });
       Path current = db.directory().resolve("CURRENT");
       if (replaced.contains(current.resolveSibling(Files.readString(current).strip()))) {
         return false; // another flush has taken the record first
@@ -108,28 +109,29 @@ public final class StoreErasure {
 
   private void note(long erasedTs) {
     boolean _ =
-        writing(
-            () -> {
-              engine.erased().write(Math.max(erasedTs, engine.erased().ts()));
-              return true;
-            });
+        writing(() -> {
+          engine.erased().write(Math.max(erasedTs, engine.erased().ts()));
+          return true;
+        });
   }
 
   /** After {@link #rewrite}: whether the old files are gone for good. A cursor may keep some. */
   public boolean isComplete() throws IOException {
-    Set<Path> inUse = new StoreFiles(live).tables().stream().map(Path::getFileName).collect(toSet());
-    boolean areGone = replaced.stream().allMatch(file -> inUse.contains(file.getFileName()) || Files.notExists(file));
+    Set<Path> inUse =
+        new StoreFiles(live).tables().stream().map(Path::getFileName).collect(toSet());
+    boolean areGone =
+        replaced.stream()
+            .allMatch(file -> inUse.contains(file.getFileName()) || Files.notExists(file));
     DurableFiles.sync(engine.database().directory());
     return areGone;
   }
 
   private <T> T writing(Supplier<T> step) {
-    return live.writing(
-        () -> {
-          if (!isCurrent()) {
-            throw new IllegalStateException("the content of the store was replaced");
-          }
-          return step.get();
-        });
+    return live.writing(() -> {
+      if (!isCurrent()) {
+        throw new IllegalStateException("the content of the store was replaced");
+      }
+      return step.get();
+    });
   }
 }

@@ -109,11 +109,10 @@ public final class StoreFiles {
 
   /** Has the store remember across restarts that it has collected nothing, if that is so. */
   public void keepIfClean() {
-    live.writing(
-        () -> {
-          live.get().erased().keepIfClean();
-          return true;
-        });
+    live.writing(() -> {
+      live.get().erased().keepIfClean();
+      return true;
+    });
   }
 
   /**

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.backup.format.BackupBlobs;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.BlobIndex;
@@ -168,7 +168,8 @@ final class ArchiveWriter implements AutoCloseable {
   /** Adds the next entry with its blobs; false, without the entry, if a blob is on no replica. */
   boolean add(LogReplay.Entry entry, BackupBlobs.Source source, Cancellation cancel)
       throws IOException {
-    if (writer.isFull() || ((followsErasure || fileBegins.contains(last)) && !file.begin().equals(last))) {
+    if (writer.isFull()
+        || ((followsErasure || fileBegins.contains(last)) && !file.begin().equals(last))) {
       beginFile();
     }
     Path directory = BackupBlobs.directory(file);

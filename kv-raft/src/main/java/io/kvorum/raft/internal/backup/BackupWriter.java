@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import java.nio.ByteBuffer;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
@@ -30,6 +29,7 @@ import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
 import io.kvorum.store.rocks.StoredRecords;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -179,7 +179,8 @@ public final class BackupWriter implements CheckpointExport.Note {
                 (range, visitor) -> records.forEachState(range, visitor::accept), lost);
     byte[] erased = records.get(StoreKeys.erased());
     long erasedTs = erased == null ? 0 : ByteBuffer.wrap(erased).getLong();
-    return BackupManifest.encode(timestamp, erasedTs, history, wanted.size() - lost.size(), lost, keys);
+    return BackupManifest.encode(
+        timestamp, erasedTs, history, wanted.size() - lost.size(), lost, keys);
   }
 
   /* A file may have been damaged before its checkpoint hashed it. */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.KvException;
-import java.util.EnumSet;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Update;
@@ -20,6 +19,7 @@ import io.kvorum.raft.internal.client.group.WriteResults;
 import io.kvorum.raft.internal.group.write.PendingWrite;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

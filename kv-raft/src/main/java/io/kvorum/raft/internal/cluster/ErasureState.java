@@ -2,17 +2,17 @@
 package io.kvorum.raft.internal.cluster;
 
 import io.kvorum.api.UnavailableException;
-import java.util.Optional;
-import java.util.LinkedHashSet;
-import java.util.TreeSet;
-import java.util.Set;
-import java.util.List;
-import java.util.ArrayList;
-import java.time.Instant;
-import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.ErasureProto;
-import io.kvorum.raft.internal.cluster.placement.Layout;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.cluster.placement.Layout;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ErasureProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ReplicaStatusProto;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * How far all groups have erased, as one poll has found it.
@@ -37,15 +37,20 @@ public record ErasureState(long erasedTs, boolean isFulfilled, String waitsFor) 
               .filter(replica -> replica.hasErasure() && !replica.hasFailure())
               .map(ReplicaStatusProto::getErasure)
               .toList();
-      boolean hasWish = reports.stream().mapToLong(ErasureProto::getWishTs).min().orElse(0) >= wishTs;
+      boolean hasWish =
+          reports.stream().mapToLong(ErasureProto::getWishTs).min().orElse(0) >= wishTs;
       Set<String> reasons = new LinkedHashSet<>();
-      reports.stream().map(ErasureProto::getWaitsFor).filter(why -> !why.isEmpty()).forEach(reasons::add);
+      reports.stream()
+          .map(ErasureProto::getWaitsFor)
+          .filter(why -> !why.isEmpty())
+          .forEach(reasons::add);
       if (reasons.isEmpty() && (reports.isEmpty() || !hasWish)) {
         reasons.add(view.group(group).leader() == null ? "a leader" : "the next step");
       }
       String where = group.equals(Layout.FIRST) ? "" : "in group " + group + ": ";
       reasons.forEach(why -> waits.add(where + why));
-      erasedTs = Math.min(erasedTs, reports.stream().mapToLong(ErasureProto::getErasedTs).min().orElse(0));
+      erasedTs =
+          Math.min(erasedTs, reports.stream().mapToLong(ErasureProto::getErasedTs).min().orElse(0));
       isFulfilled &= hasWish;
     }
     return new ErasureState(erasedTs, isFulfilled, String.join(". ", waits));
@@ -63,7 +68,8 @@ public record ErasureState(long erasedTs, boolean isFulfilled, String waitsFor) 
 
   /** The end of a caller's wait. */
   public static UnavailableException goesOn(String waitsFor) {
-    return new UnavailableException("the erasure is not complete yet, and goes on. It waits for " + waitsFor, null);
+    return new UnavailableException(
+        "the erasure is not complete yet, and goes on. It waits for " + waitsFor, null);
   }
 
   public Instant erasedBefore() {

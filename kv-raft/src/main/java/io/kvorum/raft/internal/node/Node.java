@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
-import io.kvorum.raft.internal.node.replica.GroupErasure;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.group.health.AdditionalGroups;
@@ -12,6 +11,7 @@ import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.node.replica.GroupErasure;
 import io.kvorum.raft.internal.node.replica.Replica;
 import io.kvorum.raft.internal.node.replica.ReplicaOwner;
 import io.kvorum.raft.internal.node.resources.Bootstrap;

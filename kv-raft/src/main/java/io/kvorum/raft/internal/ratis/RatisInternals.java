@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import org.apache.ratis.server.raftlog.RaftLogBase;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.File;
 import java.lang.invoke.MethodHandles;
@@ -28,6 +27,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.util.AwaitForSignal;
@@ -191,7 +191,9 @@ final class RatisInternals {
     }
   }
 
-  /** Closes the open file of a log, as Ratis does for a checkpoint. Returns the log's last index. */
+  /**
+   * Closes the open file of a log, as Ratis does for a checkpoint. Returns the log's last index.
+   */
   static long closeOpenSegment(RaftLog log) {
     try (var _ = ((RaftLogBase) log).writeLock()) {
       Object cache = valueOf(log, "cache");

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tools;
 
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.time.Instant;
-import io.kvorum.raft.internal.cluster.ErasureState;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
@@ -17,6 +13,7 @@ import io.kvorum.raft.internal.client.remote.LeaderCache;
 import io.kvorum.raft.internal.client.remote.LeaderCache.MembersReply;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.client.remote.TlsHint;
+import io.kvorum.raft.internal.cluster.ErasureState;
 import io.kvorum.raft.internal.cluster.admin.AnyNode;
 import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.raft.MembersChange;
@@ -46,6 +43,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.Diagnosis;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -59,6 +57,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

@@ -2,15 +2,16 @@
 package io.kvorum.records.internal.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.stream.Stream;
-import java.util.stream.Gatherers;
-import java.util.function.Predicate;
-import java.util.List;
-import java.util.ArrayList;
-import io.kvorum.records.internal.schema.RowCodec;
-import io.kvorum.records.internal.RecurringJob;
-import io.kvorum.records.SchemaException;
+
 import io.kvorum.api.Transaction;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.internal.RecurringJob;
+import io.kvorum.records.internal.schema.RowCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /** One call of {@code WorkQueue.removeIf}. One thread. */
 public final class JobRemoval<J> {

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.records.internal.table;
 
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
-import java.util.stream.Gatherers;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.Map;
-import java.util.List;
-import java.util.LinkedHashMap;
-import io.kvorum.records.internal.schema.Shape;
-import io.kvorum.records.internal.schema.Binding;
-import io.kvorum.records.internal.Json;
-import io.kvorum.records.internal.Expiry;
 import io.kvorum.api.CodecException;
-import io.kvorum.api.Transaction;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.Transaction;
+import io.kvorum.records.internal.Expiry;
+import io.kvorum.records.internal.Json;
+import io.kvorum.records.internal.schema.Binding;
+import io.kvorum.records.internal.schema.Shape;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call of {@code Table.eraseRemovedFields}.
@@ -63,7 +63,8 @@ public record RemovedFields(RowStore table, Binding.OfRecord row) {
     return changed;
   }
 
-  private @Nullable Object without(@Nullable Shape shape, List<String> path, @Nullable Object node) {
+  private @Nullable Object without(
+      @Nullable Shape shape, List<String> path, @Nullable Object node) {
     if (shape == null) {
       return node;
     } else if (shape.isRemoved && !row.declares(path)) {
@@ -75,11 +76,10 @@ public record RemovedFields(RowStore table, Binding.OfRecord row) {
       return node;
     }
     Map<String, Object> erased = new LinkedHashMap<>(Json.object(node));
-    erased.replaceAll(
-        (name, value) ->
-            shape.element != null
-                ? without(shape.element, below(path, Shape.ELEMENTS), value)
-                : without(shape.fields.get(name), below(path, name), value));
+    erased.replaceAll((name, value) ->
+        shape.element != null
+            ? without(shape.element, below(path, Shape.ELEMENTS), value)
+            : without(shape.fields.get(name), below(path, name), value));
     return erased;
   }
 

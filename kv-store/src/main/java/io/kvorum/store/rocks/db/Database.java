@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
-import org.rocksdb.MutableDBOptions;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
@@ -22,6 +21,7 @@ import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup.folder;
 
-import io.kvorum.raft.internal.backup.format.RestorePlan;
-import io.kvorum.fsm.wire.Commands;
-import java.util.LongSummaryStatistics;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.internal.call.Preconditions;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.backup.format.BackupManifest;
 import io.kvorum.raft.internal.backup.format.LogFile;
 import io.kvorum.raft.internal.backup.format.LogListing;
+import io.kvorum.raft.internal.backup.format.RestorePlan;
 import io.kvorum.raft.internal.backup.format.RestorePoint;
 import io.kvorum.raft.internal.backup.format.RestorePoints;
 import io.kvorum.raft.internal.backup.storage.BackupListing;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -64,13 +64,12 @@ public final class Folders {
         var _ =
             plan.files()
                 .get(i)
-                .read(
-                    (file, entry) -> {
-                      if (entry.command() != null) {
-                        erased.accept(Commands.decode(entry.command()).clockHint());
-                      }
-                      return entry.command() == null;
-                    });
+                .read((file, entry) -> {
+                  if (entry.command() != null) {
+                    erased.accept(Commands.decode(entry.command()).clockHint());
+                  }
+                  return entry.command() == null;
+                });
       }
     }
     return erased.getCount() == 0 ? 0 : erased.getMin();

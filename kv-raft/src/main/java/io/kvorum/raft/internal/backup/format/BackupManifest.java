@@ -186,7 +186,12 @@ public record BackupManifest(
   }
 
   public static byte[] encode(
-      long timestamp, long erasedTs, HistoryName history, int blobs, Set<Blob> lostBlobs, List<byte[]> lostKeys) {
+      long timestamp,
+      long erasedTs,
+      HistoryName history,
+      int blobs,
+      Set<Blob> lostBlobs,
+      List<byte[]> lostKeys) {
     StringBuilder text = new StringBuilder(HEAD);
     text.append("commit ").append(timestamp).append('\n');
     text.append("history ").append(history.encode()).append('\n');

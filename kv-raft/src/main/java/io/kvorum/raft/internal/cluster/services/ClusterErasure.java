@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.services;
 
-import java.util.concurrent.TimeUnit;
-import java.util.Optional;
-import java.time.Instant;
-import java.time.Duration;
-import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.node.replica.Replica;
-import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.group.Origin;
-import io.kvorum.raft.internal.group.AuditEvent;
-import io.kvorum.raft.internal.cluster.ErasureState;
-import io.kvorum.raft.internal.client.group.WriteResults;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.Reply;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.group.WriteResults;
+import io.kvorum.raft.internal.cluster.ErasureState;
+import io.kvorum.raft.internal.group.AuditEvent;
+import io.kvorum.raft.internal.group.Origin;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
- * The call that erases now. It only puts a wish into the first group's log, which all groups follow.
- * So the erasure needs neither its caller nor this node afterwards. Thread-safe.
+ * The call that erases now. It only puts a wish into the first group's log, which all groups
+ * follow. So the erasure needs neither its caller nor this node afterwards. Thread-safe.
  */
 public record ClusterErasure(NodeServices services) {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -46,7 +46,8 @@ public record ClusterErasure(NodeServices services) {
   /** Answers the call of {@code kv erase}. */
   ResultProto.Builder answer(long wishTs, Origin origin) {
     if (wishTs == 0) {
-      Deadline deadline = first().context().scheduler().deadline(first().context().settings().requestTimeout());
+      Deadline deadline =
+          first().context().scheduler().deadline(first().context().settings().requestTimeout());
       return ResultProto.newBuilder().setTimestamp(wish(deadline, origin));
     }
     ErasureState state = ErasureState.of(services.poll(), wishTs);
@@ -58,7 +59,12 @@ public record ClusterErasure(NodeServices services) {
 
   private long wish(Deadline deadline, Origin origin) {
     refuseForSnapshot(deadline);
-    first().level().obstacleTo(Request.ERASURE_LEVEL).ifPresent(obstacle -> { throw obstacle; });
+    first()
+        .level()
+        .obstacleTo(Request.ERASURE_LEVEL)
+        .ifPresent(obstacle -> {
+          throw obstacle;
+        });
     Reply reply =
         Waiting.until(
             deadline,
@@ -79,7 +85,9 @@ public record ClusterErasure(NodeServices services) {
         return;
       } else if (end.hasPassed()) {
         throw new UnavailableException(
-            "nothing was erased, because an older snapshot is open on " + holder.get() + "; close it, and try again",
+            "nothing was erased, because an older snapshot is open on "
+                + holder.get()
+                + "; close it, and try again",
             null);
       }
     }

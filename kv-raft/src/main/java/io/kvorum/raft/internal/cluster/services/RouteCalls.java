@@ -63,7 +63,9 @@ final class RouteCalls {
           return ResultProto.newBuilder();
         });
     dispatcher.onAuditedCall(
-        KindCase.ERASE, threads, (call, origin) -> new ClusterErasure(groups).answer(call.getErase(), origin));
+        KindCase.ERASE,
+        threads,
+        (call, origin) -> new ClusterErasure(groups).answer(call.getErase(), origin));
     dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,

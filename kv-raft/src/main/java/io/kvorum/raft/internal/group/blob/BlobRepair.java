@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.blob;
 
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.disk;
 
-import io.kvorum.store.rocks.StoreErasure;
 import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.raft.internal.group.write.DiskReserve;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreErasure;
 import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;

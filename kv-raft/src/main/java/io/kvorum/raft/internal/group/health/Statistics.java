@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.group.health;
 
 import io.kvorum.fsm.interpret.LogTime;
-import java.util.function.LongSupplier;
 import io.kvorum.raft.internal.group.maintenance.SnapshotHolds;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
@@ -14,6 +13,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Reads the statistics of a replica from its components. Thread-safe. */
@@ -46,8 +46,8 @@ public final class Statistics {
       Supplier<NodeStatistics.Memory> memory,
       DiskUse disk,
       Supplier<Optional<Instant>> certificateEnd,
- LongSupplier erasedTs) {
- this.erasedTs = erasedTs;
+      LongSupplier erasedTs) {
+    this.erasedTs = erasedTs;
     this.cluster = cluster;
     this.server = server;
     this.applied = applied;
@@ -73,7 +73,7 @@ public final class Statistics {
         disk.now(),
         certificateEnd.get(),
         holds.oldest(),
- Instant.ofEpochMilli(LogTime.millisOf(erasedTs.getAsLong())));
+        Instant.ofEpochMilli(LogTime.millisOf(erasedTs.getAsLong())));
   }
 
   private NodeStatistics.Raft raft() {

@@ -141,7 +141,9 @@ public final class Maintenance implements AutoCloseable, SkippedTime.Retention {
     return Math.min(newestCommits.seen(retentionNanos(), due.store().lastCommitTs()), heldTs());
   }
 
-  /** The highest watermark that open snapshots allow; 0 while this replica may not know them all. */
+  /**
+   * The highest watermark that open snapshots allow; 0 while this replica may not know them all.
+   */
   public long heldTs() {
     return retentionNanos() - knowsHoldsAt < 0
         ? 0

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.maintenance;
 
-import java.util.function.Predicate;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.internal.call.ShortLock;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /*
  * Implementation notes. Holds are not in the log: a client that may only read can have them, and
@@ -49,7 +49,8 @@ public final class SnapshotHolds {
 
   private final Map<Long, Hold> holds = new HashMap<>(); // guarded by lock
 
-  private record Hold(long timestamp, String holder, boolean endsByItself, long openedNanos, long renewedNanos) {}
+  private record Hold(
+      long timestamp, String holder, boolean endsByItself, long openedNanos, long renewedNanos) {}
 
   /**
    * @param isDiskTight whether this replica will soon refuse writes for want of space
@@ -93,7 +94,7 @@ public final class SnapshotHolds {
           new Hold(
               hold.getTimestamp(),
               holder.substring(0, Math.min(holder.length(), MAX_HOLDER_CHARS)),
- hold.getEndsByItself(),
+              hold.getEndsByItself(),
               now - TimeUnit.NANOSECONDS.convert(open),
               now));
     }
@@ -123,7 +124,8 @@ public final class SnapshotHolds {
     try (var _ = lock.hold()) {
       long now = ticker.nanos();
       holds.values().removeIf(hold -> now - hold.renewedNanos() >= TIME_TO_LIVE.toNanos());
-      return holds.values().stream().filter(counts)
+      return holds.values().stream()
+          .filter(counts)
           .min(
               Comparator.comparingLong(Hold::timestamp)
                   .thenComparingLong(hold -> hold.openedNanos() - now))

@@ -1,46 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
-import io.kvorum.raft.internal.node.service.Dispatcher;
-import org.jspecify.annotations.Nullable;
-import java.util.function.LongConsumer;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.TreeMap;
-import java.util.SortedMap;
-import java.util.Optional;
-import java.util.Map;
-import java.util.List;
-import java.util.ArrayList;
-import java.time.Duration;
-import io.kvorum.raft.internal.runtime.Worker;
-import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.node.resources.NodeSettings;
-import io.kvorum.raft.internal.net.protocol.Protos;
-import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.PairProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.ErasureProto;
-import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
-import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.maintenance.Maintenance;
-import io.kvorum.raft.internal.group.disk.FileMaintenance;
-import io.kvorum.raft.internal.client.owners.OwnerSweep;
-import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.UnavailableException;
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.fsm.wire.Request.Erase.Step;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.fsm.interpret.OwnerRecords;
-import io.kvorum.fsm.interpret.LogTime;
-import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.interpret.Erasures;
 import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.fsm.interpret.Erasures;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.interpret.OwnerRecords;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.Request.Erase.Step;
+import io.kvorum.raft.internal.client.owners.OwnerSweep;
+import io.kvorum.raft.internal.group.disk.FileMaintenance;
+import io.kvorum.raft.internal.group.maintenance.Maintenance;
+import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ErasureProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.PairProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.PeerAnswer;
+import io.kvorum.raft.internal.net.protocol.PeerRequest;
+import io.kvorum.raft.internal.net.protocol.Protos;
+import io.kvorum.raft.internal.node.resources.NodeSettings;
+import io.kvorum.raft.internal.node.service.Dispatcher;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Worker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The erasures of one group, on one of its replicas. The leader marks, raises the watermark to the
@@ -144,13 +144,17 @@ public final class GroupErasure implements AutoCloseable {
         ErasureProto.newBuilder()
             .setErasedTs(Math.max(now.foundedTs(), hasMissed ? 0 : done.ts()))
             .setWishTs(hasMissed ? 0 : Math.max(done.wishTs(), isFoundedLater(now) ? wishTs() : 0))
-            .setWaitsFor(hasMissed ? describe(server.self(), own.waitsFor()) : server.isReadyLeader() ? waitsFor : "");
+            .setWaitsFor(
+                hasMissed
+                    ? describe(server.self(), own.waitsFor())
+                    : server.isReadyLeader() ? waitsFor : "");
     replica
         .readSide()
         .holds
         .own()
         .oldestOfApplication()
-        .ifPresent(held -> status.setSnapshotHolder(held.holder()).setSnapshotOpenMillis(held.open().toMillis()));
+        .ifPresent(held ->
+            status.setSnapshotHolder(held.holder()).setSnapshotOpenMillis(held.open().toMillis()));
     return Optional.of(status.build());
   }
 
@@ -176,7 +180,8 @@ public final class GroupErasure implements AutoCloseable {
 
   private boolean hasWork(Known now) {
     List<Erasures.Mark> marks = now.erasures().marks();
-    long retained = replica.state().clock().millis() - replica.context().settings().retention().toMillis();
+    long retained =
+        replica.state().clock().millis() - replica.context().settings().retention().toMillis();
     return isMarkDue(now, 0)
         || now.erasures().newest().wishTs() > now.erasures().done().wishTs()
         || (marks.size() > 1 && LogTime.millisOf(marks.get(1).ts()) <= retained);
@@ -223,7 +228,8 @@ public final class GroupErasure implements AutoCloseable {
   /* An erasure that would have begun within a test's step begins before it. */
   private void beforeSkip(long nanos) {
     try {
-      Known now = server.isReadyLeader() && replica.level().has(Request.ERASURE_LEVEL) ? refresh() : null;
+      Known now =
+          server.isReadyLeader() && replica.level().has(Request.ERASURE_LEVEL) ? refresh() : null;
       if (now != null && isMarkDue(now, TimeUnit.NANOSECONDS.toMillis(nanos))) {
         sweepOwners();
         propose(new Request.Erase(Step.MARK, wishTs()));
@@ -317,12 +323,15 @@ public final class GroupErasure implements AutoCloseable {
     } else if (!isBusy && !behind.isEmpty()) {
       // The leader goes last: its log serves the others until they have caught up.
       var _ = behind.size() > 1 && behind.remove(server.self());
-      var _ = Blocking.join(ask(behind.get(Math.floorMod(turn++, behind.size())), Protos.pair(goal, 1)));
+      var _ =
+          Blocking.join(
+              ask(behind.get(Math.floorMod(turn++, behind.size())), Protos.pair(goal, 1)));
     }
   }
 
   private static String describe(String member, String waitsFor) {
-    return member + (waitsFor.isEmpty() ? " to rewrite its files" : ", which waits for " + waitsFor);
+    return member
+        + (waitsFor.isEmpty() ? " to rewrite its files" : ", which waits for " + waitsFor);
   }
 
   /* An answer is empty if the member is silent. */
@@ -348,7 +357,8 @@ public final class GroupErasure implements AutoCloseable {
             .handle()
             .links()
             .call(member, call, scheduler, ANSWER_MILLIS)
-            .thenApply(response -> response.answer().map(PeerAnswer.Result::result).map(ResultProto::getErasure));
+            .thenApply(response ->
+                response.answer().map(PeerAnswer.Result::result).map(ResultProto::getErasure));
   }
 
   /* Each request has an entry of its own. The store shows whether it was applied. */
@@ -356,7 +366,8 @@ public final class GroupErasure implements AutoCloseable {
     Object _ =
         Waiting.until(
             scheduler.deadline(TIMEOUT),
-            scheduler.orTimeout(replica.writeSide().log.propose(request), TIMEOUT.toSeconds(), TimeUnit.SECONDS),
+            scheduler.orTimeout(
+                replica.writeSide().log.propose(request), TIMEOUT.toSeconds(), TimeUnit.SECONDS),
             UnavailableException::new);
   }
 

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.TimeUnit;
-import java.util.Optional;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import io.kvorum.store.rocks.StoreFiles;
-import io.kvorum.store.rocks.StoreErasure;
-import io.kvorum.store.rocks.RocksMvccStore;
-import io.kvorum.store.DurableFiles;
-import io.kvorum.raft.internal.runtime.Worker;
-import io.kvorum.raft.internal.node.resources.NodeContext;
-import io.kvorum.raft.internal.group.maintenance.Maintenance;
-import io.kvorum.raft.internal.group.log.StoredLog;
-import io.kvorum.raft.internal.group.disk.FileMaintenance;
-import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.fsm.interpret.OwnerRecords;
-import io.kvorum.fsm.interpret.Erasures;
-import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.api.KvException;
+import io.kvorum.fsm.checkpoint.Checkpointer;
+import io.kvorum.fsm.interpret.Erasures;
+import io.kvorum.fsm.interpret.OwnerRecords;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.internal.group.disk.FileMaintenance;
+import io.kvorum.raft.internal.group.log.StoredLog;
+import io.kvorum.raft.internal.group.maintenance.Maintenance;
+import io.kvorum.raft.internal.node.resources.NodeContext;
+import io.kvorum.raft.internal.runtime.Worker;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreErasure;
+import io.kvorum.store.rocks.StoreFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Removes from the files of one replica what had ended by a mark that the watermark has reached.
@@ -66,7 +66,8 @@ final class MemberErasure implements AutoCloseable {
     this.maintenance = maintenance;
     this.compactions = compactions;
     this.checkpointer = replica.state().machine().checkpointer();
-    this.files = replica.state().store() instanceof RocksMvccStore rocks ? StoreFiles.of(rocks) : null;
+    this.files =
+        replica.state().store() instanceof RocksMvccStore rocks ? StoreFiles.of(rocks) : null;
     this.worker = context.scheduler().worker("kvorum-" + context.id() + "-erasure", this::run);
   }
 
@@ -121,12 +122,17 @@ final class MemberErasure implements AutoCloseable {
     Erasures erasures = Erasures.of(store);
     if (ts < goalTs || (ofStore != null && !ofStore.isCurrent())) {
       long reached = erasures.upTo(store.minRetainedTs()).ts();
-      if (reached < goalTs || !maintenance.hasCollected(reached) || !StateReads.isSweptTo(store, reached)) {
+      if (reached < goalTs
+          || !maintenance.hasCollected(reached)
+          || !StateReads.isSweptTo(store, reached)) {
         return Optional.of("the collection of old versions");
       }
       logEnd = replica.server().endLogFile();
       // The register of owners has names of maps whose keys were in other groups.
-      ofStore = files == null ? null : files.erasure(reached, OwnerRecords.head(store).revokedAt() > storeTs());
+      ofStore =
+          files == null
+              ? null
+              : files.erasure(reached, OwnerRecords.head(store).revokedAt() > storeTs());
       cleanIndex = 0;
       ts = reached;
     }

@@ -350,7 +350,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
             context.reserve(),
             scheduler),
         context.settings().transport()::expires,
- erasure::erasedTs);
+        erasure::erasedTs);
   }
 
   private GroupWrites newWrites() {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.resources;
 
-import java.util.concurrent.Semaphore;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.internal.group.Audit;
@@ -15,6 +14,7 @@ import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
 
 /**
  * The node context: all resources that the groups of a node share, except the port.
