@@ -40,7 +40,7 @@ final class EraseCommandTest {
       try (KvSnapshot _ = node.kv().snapshot()) {
         Run refused = Run.of("erase", at, "--yes");
         assertThat(refused.code()).isOne();
-        assertThat(refused.err()).contains("an older snapshot is open on", "n1");
+        assertThat(refused.err()).contains("an older snapshot is open on", "pid " + ProcessHandle.current().pid());
       }
       assertThat(audit.of("erase")).isEmpty();
 

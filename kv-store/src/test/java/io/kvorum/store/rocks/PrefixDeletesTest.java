@@ -6,6 +6,11 @@ import static io.kvorum.store.rocks.StepwiseStores.standing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.awaitility.Awaitility.await;
+import java.util.stream.Stream;
+import java.nio.file.Files;
+import java.io.IOException;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
@@ -213,6 +218,40 @@ class PrefixDeletesTest {
       assertThat(store.latestCommitTs(key(99))).isEmpty();
       assertThat(store.latestCommitTs(key(199))).hasValue(3);
     }
+  }
+
+  @Test
+  void aDeletedValueIsErasedThoughALaterWriteHasGivenItItsTombstone() throws IOException {
+    try (RocksMvccStore store = StepwiseStores.open(dir, OPTIONS, 1)) {
+      fill(store, 1);
+      List<Mutation> secret = List.of(Mutation.put(key(99), bytes("a secret")));
+      store.applyMutationsRaft(new LogPosition(1, 2), secret, List.of(), 2, 2);
+      store.deletePrefixAtRaft(new LogPosition(1, 3), bytes("k0"), null, 3);
+      List<Mutation> later = List.of(Mutation.put(key(99), bytes("new")));
+      store.applyMutationsRaft(new LogPosition(1, 4), later, List.of(), 4, 4);
+      assertThat(filesWith("a secret")).isNotEmpty();
+
+      store.compact(3, Cancellation.NEVER);
+      StoreErasure erasure = store.files().erasure(3, false);
+      assertThat(erasure.delete(() -> true) && erasure.rewrite(1 << 20, () -> true)).isTrue();
+
+      await().until(erasure::isComplete);
+      assertThat(filesWith("a secret")).isEmpty();
+      assertThat(store.getAt(key(99), 3)).isNull();
+      assertThat(store.getAt(key(99), 4)).isEqualTo(bytes("new"));
+    }
+    assertThat(StoreCheck.check(dir).problems()).isEmpty();
+  }
+
+  private List<Path> filesWith(String text) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(dir)) { for (Path file : files.toList()) {
+      if (Files.isRegularFile(file) && new String(Files.readAllBytes(file), ISO_8859_1).contains(text)) {
+        found.add(file);
+      }
+    }
+    }
+    return found;
   }
 
   @Test

@@ -75,7 +75,7 @@ class ErasureTest {
       try (KvSnapshot _ = node.kv().snapshot()) {
         assertThatThrownBy(() -> node.cluster().erase(PATIENCE))
             .isInstanceOf(UnavailableException.class)
-            .hasMessageContainingAll("nothing was erased", "snapshot", "n1");
+            .hasMessageContainingAll("nothing was erased", "snapshot", "pid " + ProcessHandle.current().pid());
       }
       Instant called = Instant.now().minusMillis(1);
       Instant erased = eraseBesideWrites(node, node.kv());
@@ -125,7 +125,7 @@ class ErasureTest {
       Instant called = Instant.now().minusMillis(1);
 
       var call = CompletableFuture.supplyAsync(() -> eraseBesideWrites(node, node.groups().sharded()));
-      await().atMost(PATIENCE).until(() -> node.cluster().status().erasureWaitsFor().contains(away + ", which does not answer"));
+      await().atMost(PATIENCE).until(() -> node.cluster().status().erasureWaitsFor().orElse("").contains(away + ", which does not answer"));
       assertThat(node.cluster().status().erasedBefore()).isBefore(called);
       assertThat(call).isNotDone();
       cluster.start(away);
@@ -268,8 +268,8 @@ class ErasureTest {
   }
 
   private static List<Path> tables(ThrowawayGroup group) throws IOException {
-    try (Stream<Path> files = Files.walk(group.cluster().directory("n1"))) {
-      return files.map(Path::getFileName).filter(name -> name.toString().endsWith(".sst")).toList();
+    try (Stream<Path> files = Files.walk(group.cluster().directory("n1").resolve("store"))) {
+      return files.filter(name -> name.toString().endsWith(".sst")).toList();
     }
   }
 

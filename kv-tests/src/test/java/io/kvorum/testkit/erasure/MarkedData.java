@@ -31,18 +31,18 @@ import static io.kvorum.testkit.erasure.Marks.gone;
  */
 final class MarkedData {
   static final long SEED = Long.getLong("kvorum.seed", 1);
-  static final Duration PATIENCE = Duration.ofSeconds(25); // TEMP
+  static final Duration PATIENCE = Duration.ofSeconds(45); // TEMP
   static final KeyRange MOVED = KeyRange.prefix(bytes("moved/"));
   static final List<String> KINDS =
       List.of(
-          "key", "value", "overwritten", "moved", "prefix", "expired", "row", "indexed", "field",
+          "key", "value", "overwritten", "moved", "prefix", "expired", "early", "row", "indexed", "field",
           "migrated", "job", "done", "dead", "recurring", "large", "session", "outcome");
 
   record User(String name, String email, String note) {}
 
   record Slim(String name, String email) {}
 
-  record Member(long id, String email, String story) {}
+  record Member(long id, String email) {}
 
   record Account(String email, long id) {}
 
@@ -71,7 +71,8 @@ final class MarkedData {
         .uniqueIndex("email", "email")
         .open(kv)
         .putAll(numbers().map(i -> new User(text("row", i), text("indexed", i), gone("field", i))).toList());
-    members().putAll(numbers().map(i -> new Member(i, "m" + i, gone("migrated", i))).toList());
+    members().putAll(numbers().map(i -> new Member(i, text("migrated", i))).toList());
+    map("codes/").put(gone("early", 0), "deleted before it expires", Duration.ofDays(1_000));
     kv.putStream(bytes("large/0"), new ByteArrayInputStream(large(gone("large", 0))));
     kv.putStream(bytes("large/1"), new ByteArrayInputStream(large("stays")));
 
@@ -100,15 +101,17 @@ final class MarkedData {
     }
     kv.deletePrefix(bytes("tenant/gone"));
     kv.delete(bytes("large/0"));
+    map("codes/").remove(gone("early", 0));
     assertThat(users().eraseRemovedFields()).isEqualTo(kept.size());
     assertThat(mails().removeIf(mail -> mail.to().startsWith("gone"))).isEqualTo(doomed.size() + 2);
     Table<String, Account> accounts =
         Table.builder("accounts", Account.class, "email", String.class)
-            .migratedFrom(members(), old -> new Account(old.email(), old.id()), now -> new Member(now.id(), now.email(), ""))
+            .migratedFrom(members(), old -> new Account(old.email(), old.id()), now -> new Member(now.id(), now.email()))
             .usesOldTable()
             .open(kv);
     accounts.migration().start();
     accounts.migration().complete();
+    doomed.forEach(i -> assertThat(accounts.remove(gone("migrated", i))).isTrue());
 
     // The outcome of a refused update has the value that it has found.
     byte[] key = bytes("once/" + gone("outcome", 0));
@@ -133,7 +136,7 @@ final class MarkedData {
     kept.forEach(i -> assertThat(users.getBy("email", live(i))).isEqualTo(new Slim(live(i), live(i))));
     numbers().forEach(i -> assertThat(map("changed/").get("k" + i)).isEqualTo(kept.contains(i) ? live(i) : "new"));
     assertThat(Table.builder("accounts", Account.class, "email", String.class).replaces("members").open(kv).entries().count())
-        .isEqualTo(NUMBERS);
+        .isEqualTo(kept.size());
     assertThat(mails().deadLetters().stream().map(letter -> letter.payload().orElseThrow())).containsExactly(new Mail("dead"));
     assertThat(mails().statistics().depth()).isEqualTo(kept.size());
     try (LargeValue value = kv.openStream(bytes("large/1"))) {

@@ -115,6 +115,9 @@ class AccessTest {
     PeerRequest remove = new PeerRequest.RemoveMember("n7", PATIENCE.toMillis());
     assertThat(ask(3, remove).toString()).contains(REFUSED);
     await().atMost(PATIENCE).until(() -> ask(4, remove) instanceof PeerAnswer.Done);
+    PeerRequest erase = new PeerRequest.Call(CallProto.newBuilder().setErase(1).build());
+    assertThat(ask(3, erase).toString()).contains(REFUSED);
+    assertThat(ask(4, erase)).isInstanceOf(PeerAnswer.Result.class);
     assertThat(ask(2, new PeerRequest.ReadIndex("n1", 1_000, false)).toString())
         .contains("cannot be authenticated as replica n1");
     assertThat(ask(3, new PeerRequest.AddMember("web", at(3), 1_000, false, "")).toString())

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.fsm.interpret;
+
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.io.TempDir;
+import java.util.Objects;
+import java.util.List;
+import java.nio.file.Path;
+import io.kvorum.fsm.wire.Request.Erase.Step;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.StoreKind;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.Update;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.CheckpointableStore;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** The steps of an erasure in the log. */
+final class ErasuresTest {
+  private static final byte[] KEY = {1};
+
+  @TempDir Path dir;
+  private long index;
+
+  @ParameterizedTest
+  @EnumSource
+  void anOutcomeBeforeTheMarkKeepsOnlyItsVerdict(StoreKind kind) {
+    try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
+      long session = commit(store, new Request.OpenSession(60_000));
+      var _ = commit(store, new Request.Write(List.of(Mutation.put(KEY, KEY))));
+      Request refused = new Request.Write(List.of(), List.of(Update.putIfAbsent(KEY, KEY)));
+      Outcome.Unmet before = (Outcome.Unmet) apply(store, new Request.Once(session, 1, 0, refused));
+      long mark = commit(store, new Request.Erase(Step.MARK, 0));
+      Outcome after = apply(store, new Request.Once(session, 2, 0, refused));
+
+      apply(store, new Request.Watermark(mark - 1));
+      assertThat(stored(store, session, 1)).isEqualTo(before);
+      apply(store, new Request.Watermark(mark));
+
+      assertThat(before.found()).isEqualTo(KEY);
+      assertThat(stored(store, session, 1)).isEqualTo(new Outcome.Unmet(before.ts(), before.index(), null, true));
+      assertThat(stored(store, session, 2)).isEqualTo(after);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aMarkIsDoneOnlyBelowTheWatermark(StoreKind kind) {
+    try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
+      long first = commit(store, new Request.Erase(Step.MARK, 0));
+      long wish = commit(store, new Request.Erase(Step.WISH, 0));
+      long second = commit(store, new Request.Erase(Step.MARK, wish));
+      assertThat(Erasures.of(store).wished().ts()).isEqualTo(second);
+
+      apply(store, new Request.Watermark(second - 1));
+      apply(store, new Request.Erase(Step.DONE, second));
+      assertThat(Erasures.of(store).done().ts()).isEqualTo(first);
+
+      apply(store, new Request.Watermark(second));
+      apply(store, new Request.Erase(Step.DONE, second));
+      assertThat(Erasures.of(store)).isEqualTo(new Erasures(wish, List.of(new Erasures.Mark(second, 3, wish))));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void eachStepCrossesTheWireAndNeedsLevelSix(Step step) {
+    Command command = new Command(5, List.of(new Request.Erase(step, 7)));
+    assertThat(Commands.decode(Commands.stamp(Commands.of(command.requests()), 5, 6))).isEqualTo(command);
+    assertThat(command.level()).isEqualTo(6);
+  }
+
+  private static Outcome stored(CheckpointableStore store, long session, long sequence) {
+    Outcome outcome = Objects.requireNonNull(StateReads.outcomeOf(store, session, sequence));
+    return ((Outcome.Duplicate) outcome).earlier();
+  }
+
+  private long commit(CheckpointableStore store, Request request) {
+    return ((Outcome.Committed) apply(store, request)).commitTs();
+  }
+
+  private Outcome apply(CheckpointableStore store, Request request) {
+    try (RaftBatch batch = store.openRaftBatch()) {
+      LogPosition position = new LogPosition(1, ++index);
+      List<Outcome> outcomes =
+          new Interpreter(batch).interpret(position, new Command(1L << 40, List.of(request)));
+      batch.commit(position);
+      return outcomes.getFirst();
+    }
+  }
+}
