@@ -14,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +28,9 @@ public final class CommitPages {
   private static final int LONG_RECORD_BYTES = 1_024;
 
   private final StoreReader store;
-  private final AtomicLong lowest = new AtomicLong(Long.MAX_VALUE);
+
+  /** Written under this. */
+  private volatile long lowest = Long.MAX_VALUE;
 
   /** By the highest timestamp of the record; guarded by this. */
   private final NavigableMap<Long, WeakReference<Decoded>> decoded = new TreeMap<>();
@@ -47,8 +48,10 @@ public final class CommitPages {
    */
   public RecordedCommit.Page above(
       long timestamp, long appliedTs, int maxRecords, KeyRange range, Predicate<Change> covers) {
-    if (timestamp < lowest.get()) {
-      lowest.accumulateAndGet(timestamp, Math::min);
+    if (timestamp < lowest) {
+      synchronized (this) {
+        lowest = Math.min(lowest, timestamp);
+      }
     }
     Decoded ahead = firstDecoded(timestamp, Math.max(timestamp, appliedTs));
     byte[] end = ahead == null ? RecordKeys.commitsEnd() : RecordKeys.commits(ahead.highestTs);
@@ -72,8 +75,10 @@ public final class CommitPages {
   }
 
   /** The lowest timestamp that a watch has read on from, since the last call. */
-  public long takeLowest() {
-    return lowest.getAndSet(Long.MAX_VALUE);
+  public synchronized long takeLowest() {
+    long taken = lowest;
+    lowest = Long.MAX_VALUE;
+    return taken;
   }
 
   private synchronized @Nullable Decoded firstDecoded(long above, long upTo) {

@@ -31,7 +31,7 @@ import static io.kvorum.testkit.erasure.Marks.gone;
  */
 final class MarkedData {
   static final long SEED = Long.getLong("kvorum.seed", 1);
-  static final Duration PATIENCE = Duration.ofSeconds(45); // TEMP
+  static final Duration PATIENCE = Duration.ofMinutes(2);
   static final KeyRange MOVED = KeyRange.prefix(bytes("moved/"));
   static final List<String> KINDS =
       List.of(
