@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
+import org.junit.jupiter.api.Tag;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.cli.AuditLines;
 import io.kvorum.api.KvSnapshot;
@@ -15,6 +16,7 @@ import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 @Timeout(300)
+@Tag("slow")
 final class EraseCommandTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -225,6 +225,36 @@ class ErasureTest {
     }
   }
 
+  /** The archive tells the restored node that the erasure is done, which its files are not. */
+  @Tag("slow")
+  @Test
+  void aNodeThatIsRestoredFromAnEarlierBackupErasesAgain() throws IOException {
+    Path backups = folder.resolve("backups");
+    Path restored = folder.resolve("restored");
+    KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("n1")).peer("n1", address());
+    Instant erased;
+    try (KvNode node = builder.start()) {
+      node.kv().put(KEY, bytes(Marks.gone("value", 0)));
+      try (var _ = node.keepClusterBackups(backups, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(() -> Files.exists(backups.resolve("NEWEST")));
+        node.kv().delete(KEY);
+        Path outdated = Files.createDirectories(folder.resolve("n1/outdated/group"));
+        Files.writeString(outdated.resolve("log"), Marks.gone("outdated", 0));
+        erased = node.cluster().erase(PATIENCE);
+        assertThat(Marks.in(folder.resolve("n1"))).isEmpty();
+        node.kv().put(KEY, KEY);
+      }
+    }
+    builder.dataDir(restored).restore(backups);
+    assertThat(Marks.in(restored)).isNotEmpty();
+
+    try (KvNode node = builder.start()) {
+      await().atMost(PATIENCE).until(() -> !node.cluster().status().erasedBefore().isBefore(erased));
+      assertThat(Marks.in(restored)).isEmpty();
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+    }
+  }
+
   @Test
   void aLongerRetentionWins() {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.retention(Duration.ofDays(90)))) {
