@@ -52,6 +52,14 @@ class KvorumMetricsTest {
   }
 
   @Test
+  void aNewClusterHasErasedUpToItsFounding() {
+    try (KvorumMetrics metrics = new KvorumMetrics(node)) {
+      metrics.bindTo(registry);
+      await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.erasure.age") < 3_600);
+    }
+  }
+
+  @Test
   @Tag("slow")
   void backupsAndWaitersHaveGauges() throws Exception {
     try (KvorumMetrics metrics = new KvorumMetrics(node);

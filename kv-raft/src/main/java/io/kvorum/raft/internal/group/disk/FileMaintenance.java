@@ -47,6 +47,11 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
   /** A job pauses for this multiple of its running time. */
   private static final int RESTS = 4;
 
+  /** The same for a slice of an erasure, if so many bytes were written beside it. */
+  private static final int ERASURE_RESTS = 1;
+
+  private static final long BUSY_SLICE_BYTES = 16L << 10;
+
   private static final long MIN_REST_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final String name;
@@ -224,11 +229,20 @@ public final class FileMaintenance implements Scrubber.Owner, AutoCloseable {
     }
     try {
       repair.clear();
+      long[] began = {scheduler.nanos(), files.writtenBytes()};
       boolean isDone =
           erasure.rewrite(
               SLICE_BYTES,
               () -> {
+                boolean isBusy = files.writtenBytes() - began[1] > BUSY_SLICE_BYTES;
                 renewCheckpoint();
+                long end = scheduler.nanos();
+                long rested = end + (isBusy ? ERASURE_RESTS * (end - began[0]) : 0);
+                while (scheduler.nanos() - rested < 0 && mayCompact()) {
+                  scheduler.pause(POLL_NANOS, "between two slices of an erasure");
+                }
+                began[0] = scheduler.nanos();
+                began[1] = files.writtenBytes();
                 return mayCompact();
               });
       return isDone ? Optional.empty() : Optional.of("a compaction that was broken off");
