@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberErasure implements AutoCloseable {
   private static final long REST_MILLIS = 250;
   private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Without a wish, a replica that was set aside stays for this part of the span. */
   private static final int PARTS_OF_SPAN = 10;
@@ -51,6 +52,7 @@ final class MemberErasure implements AutoCloseable {
   private volatile long doneTs;
   private volatile boolean isWorking;
   private volatile String waitsFor = "";
+  private volatile long endedNanos;
 
   // Confined to the worker.
   private long ts; // of the mark that the next fields are about
@@ -85,9 +87,9 @@ final class MemberErasure implements AutoCloseable {
     return isWorking;
   }
 
-  /** What the last attempt has ended at; empty if it has not ended early. */
+  /** What the last attempt has ended at; empty if it has not ended early, or long ago. */
   String waitsFor() {
-    return waitsFor;
+    return isWorking || context.scheduler().nanos() - endedNanos < STALE_NANOS ? waitsFor : "";
   }
 
   /** See {@link StoreFiles#keepIfClean}. */
@@ -113,6 +115,7 @@ final class MemberErasure implements AutoCloseable {
       waitsFor = "another attempt after: " + e.getMessage(); // a failed store stops the replica
     } finally {
       worker.rest(waitsFor.isEmpty() ? 0 : REST_MILLIS, TimeUnit.MILLISECONDS);
+      endedNanos = context.scheduler().nanos();
       isWorking = false;
     }
   }
