@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli;
 
-import org.junit.jupiter.api.Tag;
-import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.cli.AuditLines;
-import io.kvorum.api.KvSnapshot;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import java.time.Duration;
-import java.nio.file.Path;
-import io.kvorum.testkit.FreePorts;
-import io.kvorum.raft.KvNode;
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.KvSnapshot;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.testkit.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
 @Tag("slow")
@@ -27,7 +27,12 @@ final class EraseCommandTest {
     String address = "127.0.0.1:" + FreePorts.choose(1).getFirst();
     String at = "--at=" + address;
     Path backups = dir.resolve("backups");
-    try (KvNode node = KvNode.builder().dataDir(dir.resolve("node")).peer("n1", address).holdFeatureLevel(5).start();
+    try (KvNode node =
+            KvNode.builder()
+                .dataDir(dir.resolve("node"))
+                .peer("n1", address)
+                .holdFeatureLevel(5)
+                .start();
         AuditLines audit = new AuditLines()) {
       await().atMost(PATIENCE).until(() -> node.featureLevel() == 5);
       node.kv().put(new byte[1], new byte[1]);
@@ -42,7 +47,8 @@ final class EraseCommandTest {
       try (KvSnapshot _ = node.kv().snapshot()) {
         Run refused = Run.of("erase", at, "--yes");
         assertThat(refused.code()).isOne();
-        assertThat(refused.err()).contains("an older snapshot is open on", "pid " + ProcessHandle.current().pid());
+        assertThat(refused.err())
+            .contains("an older snapshot is open on", "pid " + ProcessHandle.current().pid());
       }
       assertThat(audit.of("erase")).isEmpty();
 
@@ -53,7 +59,8 @@ final class EraseCommandTest {
       assertThat(run.out()).contains("erased all that was deleted before " + time);
       assertThat(run.err()).contains("waiting for");
       assertThat(audit.of("erase")).hasSize(1);
-      assertThat(Run.of("status", at).out()).contains("erased_before: " + time, "erasure_waits_for: nothing");
+      assertThat(Run.of("status", at).out())
+          .contains("erased_before: " + time, "erasure_waits_for: nothing");
       node.backup(backups);
       assertThat(Run.of("backups", "list", backups.toString()).out())
           .containsOnlyOnce("and nothing that was deleted before " + time)

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import java.util.List;
-import java.time.Instant;
-import java.time.Duration;
-import java.nio.file.Path;
-import io.kvorum.testkit.simulation.Simulated;
-import io.kvorum.testkit.LocalCluster;
-import io.kvorum.records.WorkQueue;
-import io.kvorum.records.Table;
-import io.kvorum.raft.KvNode;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ReadTimestampCompactedException;
-import io.kvorum.api.ReadOptions;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.KvNode;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The example of the guide to erasing data. */
 @Tag("slow")
@@ -35,7 +36,10 @@ class ErasureGuideTest {
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       KvNode node = cluster.awaitFollower();
       ReplicatedKv kv = node.kv();
-      Table<Long, User> users = Table.builder("users", User.class, "id", Long.class).index("by-tenant", "tenant").open(kv);
+      Table<Long, User> users =
+          Table.builder("users", User.class, "id", Long.class)
+              .index("by-tenant", "tenant")
+              .open(kv);
       WorkQueue<Mail> mails = WorkQueue.builder("mails", Mail.class).open(kv);
       users.putAll(List.of(new User(1, "acme"), new User(2, "other")));
       List.of("acme", "other").forEach(tenant -> mails.enqueue(new Mail(tenant)));
@@ -53,7 +57,8 @@ class ErasureGuideTest {
       assertThat(node.cluster().status().erasedBefore()).isEqualTo(erasedBefore);
       assertThat(users.getAll(List.of(1L, 2L))).containsOnlyKeys(2L);
       assertThat(mails.statistics().depth()).isOne();
-      assertThatThrownBy(() -> kv.get(file, ReadOptions.at(written))).isInstanceOf(ReadTimestampCompactedException.class);
+      assertThatThrownBy(() -> kv.get(file, ReadOptions.at(written)))
+          .isInstanceOf(ReadTimestampCompactedException.class);
     }
   }
 }

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.Objects;
-import java.util.List;
-import java.nio.file.Path;
-import io.kvorum.fsm.wire.Request.Erase.Step;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.Outcome;
-import io.kvorum.fsm.wire.Commands;
-import io.kvorum.fsm.wire.Command;
-import io.kvorum.fsm.StoreKind;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.Update;
-import io.kvorum.api.Mutation;
-import io.kvorum.api.LogPosition;
-import io.kvorum.api.CheckpointableStore;
-import static org.assertj.core.api.Assertions.assertThat;
+import io.kvorum.fsm.StoreKind;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.Request.Erase.Step;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The steps of an erasure in the log. */
 final class ErasuresTest {
@@ -43,7 +44,8 @@ final class ErasuresTest {
       apply(store, new Request.Watermark(mark));
 
       assertThat(before.found()).isEqualTo(KEY);
-      assertThat(stored(store, session, 1)).isEqualTo(new Outcome.Unmet(before.ts(), before.index(), null, true));
+      assertThat(stored(store, session, 1))
+          .isEqualTo(new Outcome.Unmet(before.ts(), before.index(), null, true));
       assertThat(stored(store, session, 2)).isEqualTo(after);
     }
   }
@@ -63,7 +65,8 @@ final class ErasuresTest {
 
       apply(store, new Request.Watermark(second));
       apply(store, new Request.Erase(Step.DONE, second));
-      assertThat(Erasures.of(store)).isEqualTo(new Erasures(wish, List.of(new Erasures.Mark(second, 3, wish))));
+      assertThat(Erasures.of(store))
+          .isEqualTo(new Erasures(wish, List.of(new Erasures.Mark(second, 3, wish))));
     }
   }
 
@@ -71,7 +74,8 @@ final class ErasuresTest {
   @EnumSource
   void eachStepCrossesTheWireAndNeedsLevelSix(Step step) {
     Command command = new Command(5, List.of(new Request.Erase(step, 7)));
-    assertThat(Commands.decode(Commands.stamp(Commands.of(command.requests()), 5, 6))).isEqualTo(command);
+    assertThat(Commands.decode(Commands.stamp(Commands.of(command.requests()), 5, 6)))
+        .isEqualTo(command);
     assertThat(command.level()).isEqualTo(6);
   }
 

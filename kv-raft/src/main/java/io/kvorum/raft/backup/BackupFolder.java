@@ -74,7 +74,10 @@ public final class BackupFolder {
       throw new InvalidArgumentException("there is no backup in " + dir);
     }
     Folders.Reading<Long> erased =
-        () -> BackupManifest.isBackup(dir) ? BackupManifest.read(dir).erasedTs() : Folders.erasedTs(dir);
+        () ->
+            BackupManifest.isBackup(dir)
+                ? BackupManifest.read(dir).erasedTs()
+                : Folders.erasedTs(dir);
     return CommitTimes.time(Folders.despitePruning(dir, erased, any -> true));
   }
 

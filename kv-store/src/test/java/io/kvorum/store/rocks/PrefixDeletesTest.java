@@ -3,14 +3,11 @@ package io.kvorum.store.rocks;
 
 import static io.kvorum.api.MvccStore.LATEST;
 import static io.kvorum.store.rocks.StepwiseStores.standing;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.awaitility.Awaitility.await;
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.io.IOException;
+
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
@@ -24,12 +21,15 @@ import io.kvorum.store.Streams;
 import io.kvorum.store.check.StoreCheck;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -245,11 +245,13 @@ class PrefixDeletesTest {
 
   private List<Path> filesWith(String text) throws IOException {
     List<Path> found = new ArrayList<>();
-    try (Stream<Path> files = Files.walk(dir)) { for (Path file : files.toList()) {
-      if (Files.isRegularFile(file) && new String(Files.readAllBytes(file), ISO_8859_1).contains(text)) {
-        found.add(file);
+    try (Stream<Path> files = Files.walk(dir)) {
+      for (Path file : files.toList()) {
+        if (Files.isRegularFile(file)
+            && new String(Files.readAllBytes(file), ISO_8859_1).contains(text)) {
+          found.add(file);
+        }
       }
-    }
     }
     return found;
   }

@@ -1,36 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.erasure;
 
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import java.util.stream.IntStream;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Flow;
-import java.util.concurrent.CompletableFuture;
-import java.util.ArrayList;
-import java.util.List;
-import java.time.Instant;
-import java.time.Duration;
-import java.nio.file.Path;
-import io.kvorum.testkit.simulation.Simulated;
-import io.kvorum.testkit.LocalCluster;
-import io.kvorum.api.Routes;
-import io.kvorum.raft.KvorumClient;
-import io.kvorum.raft.KvNode;
+import static io.kvorum.testkit.erasure.MarkedData.PATIENCE;
+import static io.kvorum.testkit.erasure.MarkedData.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.KvSnapshot;
 import io.kvorum.api.KeyRange;
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.kvorum.testkit.erasure.MarkedData.bytes;
-import static io.kvorum.testkit.erasure.MarkedData.PATIENCE;
+import io.kvorum.api.KvSnapshot;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What holds an erasure back, and what goes on beside it. */
 @Timeout(300)
@@ -66,7 +66,10 @@ class BesideAnErasureTest {
       KvNode follower = cluster.awaitFollower();
       Subscriber slow = new Subscriber();
       follower.kv().watch(KeyRange.all(), leader.kv().put(KEY, KEY).timestamp()).subscribe(slow);
-      List<Long> commits = IntStream.range(0, 50).mapToObj(i -> leader.kv().put(KEY, new byte[i]).timestamp()).toList();
+      List<Long> commits =
+          IntStream.range(0, 50)
+              .mapToObj(i -> leader.kv().put(KEY, new byte[i]).timestamp())
+              .toList();
 
       assertThatThrownBy(() -> leader.cluster().erase(Duration.ofSeconds(25)))
           .hasMessageContaining("watches on " + follower.id());
@@ -84,14 +87,16 @@ class BesideAnErasureTest {
       node.kv().put(KEY, KEY);
       AtomicInteger runs = new AtomicInteger();
 
-      node.kv().transact(tx -> {
-        runs.incrementAndGet();
-        assertThat(tx.get(KEY)).isEqualTo(KEY);
-        assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(3))).hasMessageContaining("goes on");
-        assertThat(tx.get(bytes("other"))).isNull();
-        tx.put(KEY, new byte[1]);
-        return true;
-      });
+      node.kv()
+          .transact(tx -> {
+            runs.incrementAndGet();
+            assertThat(tx.get(KEY)).isEqualTo(KEY);
+            assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(3)))
+                .hasMessageContaining("goes on");
+            assertThat(tx.get(bytes("other"))).isNull();
+            tx.put(KEY, new byte[1]);
+            return true;
+          });
 
       assertThat(runs).hasValue(1);
     }
@@ -127,8 +132,11 @@ class BesideAnErasureTest {
   @Test
   void theTimeKeepsUpWithAShortSpan() {
     Duration span = Duration.ofSeconds(10);
-    assertThatThrownBy(() -> KvNode.builder().eraseWithin(span.minusMillis(1))).isInstanceOf(InvalidArgumentException.class);
-    try (LocalCluster cluster = LocalCluster.start(folder, 3, node -> node.eraseWithin(span).retention(Duration.ofSeconds(1)))) {
+    assertThatThrownBy(() -> KvNode.builder().eraseWithin(span.minusMillis(1)))
+        .isInstanceOf(InvalidArgumentException.class);
+    try (LocalCluster cluster =
+        LocalCluster.start(
+            folder, 3, node -> node.eraseWithin(span).retention(Duration.ofSeconds(1)))) {
       KvNode node = cluster.awaitFollower();
       for (int round = 0; round < 3; round++) {
         node.kv().put(KEY, KEY);

@@ -1,53 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.erasure;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.CleanupMode;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.CompletableFuture;
-import java.util.Random;
-import java.util.Map;
-import java.util.List;
-import java.time.Instant;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.io.IOException;
+import static io.kvorum.testkit.erasure.MarkedData.PATIENCE;
+import static io.kvorum.testkit.erasure.MarkedData.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.FeedHandler;
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvSnapshot;
+import io.kvorum.api.MapChange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.SyncMode;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.ThrowawayGroup;
+import io.kvorum.testkit.process.ProcessCluster;
+import io.kvorum.testkit.process.RelayedHosts;
 import io.kvorum.testkit.process.ReplicaConversation;
 import io.kvorum.testkit.process.ReplicaProgram;
-import io.kvorum.testkit.process.RelayedHosts;
-import io.kvorum.testkit.process.ProcessCluster;
-import io.kvorum.testkit.ThrowawayGroup;
-import io.kvorum.testkit.LocalCluster;
-import io.kvorum.testkit.FreePorts;
-import io.kvorum.api.GroupMember;
-import io.kvorum.raft.backup.BackupFolder;
-import io.kvorum.api.Routes;
-import io.kvorum.raft.KvNode;
-import io.kvorum.api.MapChange;
-import io.kvorum.api.FeedHandler;
-import io.kvorum.api.KvMap;
-import io.kvorum.api.Codec;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.api.SyncMode;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.ReadTimestampCompactedException;
-import io.kvorum.api.ReadOptions;
-import io.kvorum.api.KvSnapshot;
-import io.kvorum.api.KeyRange;
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.kvorum.testkit.erasure.MarkedData.bytes;
-import static io.kvorum.testkit.erasure.MarkedData.PATIENCE;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Deleted data is in the files before an erasure, and in none of them afterwards. */
 @Timeout(600)
@@ -75,7 +75,8 @@ class ErasureTest {
       try (KvSnapshot _ = node.kv().snapshot()) {
         assertThatThrownBy(() -> node.cluster().erase(PATIENCE))
             .isInstanceOf(UnavailableException.class)
-            .hasMessageContainingAll("nothing was erased", "snapshot", "pid " + ProcessHandle.current().pid());
+            .hasMessageContainingAll(
+                "nothing was erased", "snapshot", "pid " + ProcessHandle.current().pid());
       }
       Instant called = Instant.now().minusMillis(1);
       Instant erased = eraseBesideWrites(node, node.kv());
@@ -118,14 +119,23 @@ class ErasureTest {
       data.write();
       node.groups().move(MarkedData.MOVED, "high", PATIENCE);
       cluster.running().forEach(each -> each.groups().get("low").checkpoint(PATIENCE));
-      String away = cluster.ids().stream().filter(id -> !id.equals(node.id())).findAny().orElseThrow();
+      String away =
+          cluster.ids().stream().filter(id -> !id.equals(node.id())).findAny().orElseThrow();
       cluster.stop(away);
       data.delete();
       assertThat(Marks.kindsIn(folder)).containsAll(MarkedData.KINDS);
       Instant called = Instant.now().minusMillis(1);
 
-      var call = CompletableFuture.supplyAsync(() -> eraseBesideWrites(node, node.groups().sharded()));
-      await().atMost(PATIENCE).until(() -> node.cluster().status().erasureWaitsFor().orElse("").contains(away + ", which does not answer"));
+      var call =
+          CompletableFuture.supplyAsync(() -> eraseBesideWrites(node, node.groups().sharded()));
+      await()
+          .atMost(PATIENCE)
+          .until(() ->
+              node.cluster()
+                  .status()
+                  .erasureWaitsFor()
+                  .orElse("")
+                  .contains(away + ", which does not answer"));
       assertThat(node.cluster().status().erasedBefore()).isBefore(called);
       assertThat(call).isNotDone();
       cluster.start(away);
@@ -165,24 +175,41 @@ class ErasureTest {
     Random random = new Random(MarkedData.SEED);
     String sync = "sync=" + SyncMode.values()[random.nextInt(SyncMode.values().length)];
     try (ProcessCluster cluster =
-        ProcessCluster.start(folder, RelayedHosts.create(folder, 3), 3, Program.class.getName(), List.of(sync, "election=800-1600"))) {
+        ProcessCluster.start(
+            folder,
+            RelayedHosts.create(folder, 3),
+            3,
+            Program.class.getName(),
+            List.of(sync, "election=800-1600"))) {
       cluster.awaitEveryLog();
       ask(cluster, "FILL");
-      cluster.ids().forEach(id -> assertThat(Marks.kindsIn(cluster.directory(id))).containsAll(MarkedData.KINDS));
+      cluster
+          .ids()
+          .forEach(
+              id -> assertThat(Marks.kindsIn(cluster.directory(id))).containsAll(MarkedData.KINDS));
       Instant called = Instant.now().minusMillis(1);
       ask(cluster, "WISH");
       cluster.restart(cluster.awaitLeader());
 
       for (int kills = 0; kills < 2; kills++) {
         String[] working = {""};
-        await().pollInterval(Duration.ofMillis(10)).atMost(PATIENCE.multipliedBy(2)).until(() -> {
-          working[0] = cluster.ids().stream().filter(id -> cluster.process(id).ask("WORKS", PATIENCE).equals("true")).findAny().orElse("");
-          return !working[0].isEmpty();
-        });
+        await()
+            .pollInterval(Duration.ofMillis(10))
+            .atMost(PATIENCE.multipliedBy(2))
+            .until(() -> {
+              working[0] =
+                  cluster.ids().stream()
+                      .filter(id -> cluster.process(id).ask("WORKS", PATIENCE).equals("true"))
+                      .findAny()
+                      .orElse("");
+              return !working[0].isEmpty();
+            });
         cluster.restart(working[0]);
       }
 
-      await().atMost(PATIENCE.multipliedBy(2)).until(() -> Instant.parse(ask(cluster, "ERASED")).isAfter(called));
+      await()
+          .atMost(PATIENCE.multipliedBy(2))
+          .until(() -> Instant.parse(ask(cluster, "ERASED")).isAfter(called));
       cluster.ids().forEach(id -> assertThat(Marks.in(cluster.directory(id))).isEmpty());
       ask(cluster, "CHECK");
       var _ = cluster.awaitSameHash();
@@ -198,13 +225,16 @@ class ErasureTest {
       group.cluster().running().forEach(node -> node.checkpoint(PATIENCE));
       data.delete();
       Instant deleted = group.clock().asClock().instant();
-      List<Path> directories = group.cluster().ids().stream().map(group.cluster()::directory).toList();
+      List<Path> directories =
+          group.cluster().ids().stream().map(group.cluster()::directory).toList();
       group.clock().advance(Duration.ofDays(20));
       directories.forEach(each -> assertThat(Marks.kindsIn(each)).containsAll(MarkedData.KINDS));
 
       group.clock().advance(Duration.ofDays(9));
 
-      await().atMost(PATIENCE).until(() -> group.node().cluster().status().erasedBefore().isAfter(deleted));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> group.node().cluster().status().erasedBefore().isAfter(deleted));
       directories.forEach(each -> assertThat(Marks.in(each)).isEmpty());
       data.checkLiveData();
     }
@@ -212,7 +242,8 @@ class ErasureTest {
 
   @Test
   void aStoreWithoutReplacedDataKeepsItsFiles() throws IOException {
-    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.eraseWithin(Duration.ofDays(2)))) {
+    try (ThrowawayGroup group =
+        ThrowawayGroup.start(1, node -> node.eraseWithin(Duration.ofDays(2)))) {
       group.kv().put(KEY, KEY);
       group.node().checkpoint(PATIENCE);
       List<Path> tables = tables(group);
@@ -249,7 +280,9 @@ class ErasureTest {
     assertThat(Marks.in(restored)).isNotEmpty();
 
     try (KvNode node = builder.start()) {
-      await().atMost(PATIENCE).until(() -> !node.cluster().status().erasedBefore().isBefore(erased));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> !node.cluster().status().erasedBefore().isBefore(erased));
       assertThat(Marks.in(restored)).isEmpty();
       assertThat(node.kv().get(KEY)).isEqualTo(KEY);
     }
@@ -257,7 +290,8 @@ class ErasureTest {
 
   @Test
   void aLongerRetentionWins() {
-    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.retention(Duration.ofDays(90)))) {
+    try (ThrowawayGroup group =
+        ThrowawayGroup.start(1, node -> node.retention(Duration.ofDays(90)))) {
       long written = group.kv().put(KEY, bytes(Marks.gone("value", 0))).timestamp();
       group.kv().delete(KEY);
       Instant deleted = group.clock().asClock().instant();
@@ -266,24 +300,31 @@ class ErasureTest {
 
       group.clock().advance(Duration.ofDays(2));
 
-      await().atMost(PATIENCE).until(() -> group.node().cluster().status().erasedBefore().isAfter(deleted));
+      await()
+          .atMost(PATIENCE)
+          .until(() -> group.node().cluster().status().erasedBefore().isAfter(deleted));
       assertThat(Marks.in(group.cluster().directory("n1"))).isEmpty();
     }
   }
 
   /** Calls while transactions run, and checks that a feed gets each of them without a reload. */
   private static Instant eraseBesideWrites(KvNode node, ReplicatedKv kv) {
-    KvMap<String, String> counts = kv.withTimeout(PATIENCE).map("counts/", Codec.utf8(), Codec.utf8());
+    KvMap<String, String> counts =
+        kv.withTimeout(PATIENCE).map("counts/", Codec.utf8(), Codec.utf8());
     Feed feed = new Feed();
     try (var _ = counts.feed(feed)) {
       await().atMost(PATIENCE).until(() -> feed.reloads.get() == 1);
-      var call = CompletableFuture.supplyAsync(() -> node.cluster().erase(PATIENCE.multipliedBy(2)), Thread::startVirtualThread);
+      var call =
+          CompletableFuture.supplyAsync(
+              () -> node.cluster().erase(PATIENCE.multipliedBy(2)), Thread::startVirtualThread);
       AtomicInteger written = new AtomicInteger();
-      await().atMost(PATIENCE.multipliedBy(3)).until(() -> {
-        counts.merge("count", "x", String::concat);
-        written.incrementAndGet();
-        return call.isDone();
-      });
+      await()
+          .atMost(PATIENCE.multipliedBy(3))
+          .until(() -> {
+            counts.merge("count", "x", String::concat);
+            written.incrementAndGet();
+            return call.isDone();
+          });
       await().atMost(PATIENCE).until(() -> feed.lengths.contains(written.get()));
       assertThat(feed.lengths).isEqualTo(IntStream.rangeClosed(1, written.get()).boxed().toList());
       assertThat(feed.reloads).hasValue(1);
@@ -294,7 +335,9 @@ class ErasureTest {
   private static void awaitErasure(ThrowawayGroup group, Duration span) {
     Instant before = group.clock().asClock().instant();
     group.clock().advance(span);
-    await().atMost(PATIENCE).until(() -> group.node().cluster().status().erasedBefore().isAfter(before));
+    await()
+        .atMost(PATIENCE)
+        .until(() -> group.node().cluster().status().erasedBefore().isAfter(before));
   }
 
   private static List<Path> tables(ThrowawayGroup group) throws IOException {
@@ -304,7 +347,12 @@ class ErasureTest {
   }
 
   private KvNode seeded(String id, String address, String seed) {
-    return KvNode.builder().dataDir(folder.resolve(id)).peer(id, address).seeds(seed).replicas(1).start();
+    return KvNode.builder()
+        .dataDir(folder.resolve(id))
+        .peer(id, address)
+        .seeds(seed)
+        .replicas(1)
+        .start();
   }
 
   private static String address() {
@@ -366,12 +414,14 @@ class ErasureTest {
     }
 
     private static String wish(KvNode node) {
-      assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(5))).hasMessageContaining("goes on");
+      assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(5)))
+          .hasMessageContaining("goes on");
       return "wished";
     }
 
     private static boolean isErasing() {
-      return Thread.getAllStackTraces().keySet().stream().anyMatch(thread -> thread.getName().endsWith("-erasure"));
+      return Thread.getAllStackTraces().keySet().stream()
+          .anyMatch(thread -> thread.getName().endsWith("-erasure"));
     }
   }
 }

@@ -1,29 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.erasure;
 
-import java.util.stream.Stream;
-import java.util.stream.IntStream;
-import java.util.TreeMap;
-import java.util.Random;
-import java.util.Map;
-import java.util.List;
-import java.time.Duration;
-import java.io.IOException;
-import java.io.ByteArrayInputStream;
-import io.kvorum.records.WorkQueue;
-import io.kvorum.records.Table;
-import io.kvorum.records.Schedule;
-import io.kvorum.api.Update;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.lock.Lease;
-import io.kvorum.api.LargeValue;
-import io.kvorum.api.KvMap;
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.Codec;
-import static org.awaitility.Awaitility.await;
-import static org.assertj.core.api.Assertions.assertThat;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static io.kvorum.testkit.erasure.Marks.gone;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Update;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.records.Schedule;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Data of every kind. A seed chooses the numbers whose data has {@link Marks} and is deleted. Each
@@ -35,8 +36,24 @@ final class MarkedData {
   static final KeyRange MOVED = KeyRange.prefix(bytes("moved/"));
   static final List<String> KINDS =
       List.of(
-          "key", "value", "overwritten", "moved", "prefix", "expired", "early", "row", "indexed", "field",
-          "migrated", "job", "done", "dead", "recurring", "large", "session", "outcome");
+          "key",
+          "value",
+          "overwritten",
+          "moved",
+          "prefix",
+          "expired",
+          "early",
+          "row",
+          "indexed",
+          "field",
+          "migrated",
+          "job",
+          "done",
+          "dead",
+          "recurring",
+          "large",
+          "session",
+          "outcome");
 
   record User(String name, String email, String note) {}
 
@@ -70,7 +87,10 @@ final class MarkedData {
     Table.builder("users", User.class, "name", String.class)
         .uniqueIndex("email", "email")
         .open(kv)
-        .putAll(numbers().map(i -> new User(text("row", i), text("indexed", i), gone("field", i))).toList());
+        .putAll(
+            numbers()
+                .map(i -> new User(text("row", i), text("indexed", i), gone("field", i)))
+                .toList());
     members().putAll(numbers().map(i -> new Member(i, text("migrated", i))).toList());
     map("codes/").put(gone("early", 0), "deleted before it expires", Duration.ofDays(1_000));
     kv.putStream(bytes("large/0"), new ByteArrayInputStream(large(gone("large", 0))));
@@ -81,15 +101,21 @@ final class MarkedData {
     mails.enqueue(new Mail(gone("dead", 0)));
     mails.enqueue(new Mail("dead"));
     try (var _ =
-        mails.work(1, job -> {
-          if (job.payload().to().contains("dead")) {
-            job.giveUp("refused by " + job.payload().to());
-          }
-        })) {
-      await().atMost(PATIENCE).until(() -> mails.statistics().deadLetters() == 2 && mails.statistics().depth() == 0);
+        mails.work(
+            1,
+            job -> {
+              if (job.payload().to().contains("dead")) {
+                job.giveUp("refused by " + job.payload().to());
+              }
+            })) {
+      await()
+          .atMost(PATIENCE)
+          .until(() -> mails.statistics().deadLetters() == 2 && mails.statistics().depth() == 0);
     }
-    numbers().forEach(i -> mails.enqueue(new Mail(text("job", i)), Duration.ofDays(i % 2 * 1_000L)));
-    mails.putRecurring("digest", Schedule.every(Duration.ofDays(300)), new Mail(gone("recurring", 0)));
+    numbers()
+        .forEach(i -> mails.enqueue(new Mail(text("job", i)), Duration.ofDays(i % 2 * 1_000L)));
+    mails.putRecurring(
+        "digest", Schedule.every(Duration.ofDays(300)), new Mail(gone("recurring", 0)));
   }
 
   void delete() {
@@ -106,7 +132,10 @@ final class MarkedData {
     assertThat(mails().removeIf(mail -> mail.to().startsWith("gone"))).isEqualTo(doomed.size() + 2);
     Table<String, Account> accounts =
         Table.builder("accounts", Account.class, "email", String.class)
-            .migratedFrom(members(), old -> new Account(old.email(), old.id()), now -> new Member(now.id(), now.email()))
+            .migratedFrom(
+                members(),
+                old -> new Account(old.email(), old.id()),
+                now -> new Member(now.id(), now.email()))
             .usesOldTable()
             .open(kv);
     accounts.migration().start();
@@ -133,11 +162,20 @@ final class MarkedData {
     }
     Table<String, Slim> users = users();
     assertThat(users.entries().count()).isEqualTo(kept.size());
-    kept.forEach(i -> assertThat(users.getBy("email", live(i))).isEqualTo(new Slim(live(i), live(i))));
-    numbers().forEach(i -> assertThat(map("changed/").get("k" + i)).isEqualTo(kept.contains(i) ? live(i) : "new"));
-    assertThat(Table.builder("accounts", Account.class, "email", String.class).replaces("members").open(kv).entries().count())
+    kept.forEach(
+        i -> assertThat(users.getBy("email", live(i))).isEqualTo(new Slim(live(i), live(i))));
+    numbers()
+        .forEach(i ->
+            assertThat(map("changed/").get("k" + i)).isEqualTo(kept.contains(i) ? live(i) : "new"));
+    assertThat(
+            Table.builder("accounts", Account.class, "email", String.class)
+                .replaces("members")
+                .open(kv)
+                .entries()
+                .count())
         .isEqualTo(kept.size());
-    assertThat(mails().deadLetters().stream().map(letter -> letter.payload().orElseThrow())).containsExactly(new Mail("dead"));
+    assertThat(mails().deadLetters().stream().map(letter -> letter.payload().orElseThrow()))
+        .containsExactly(new Mail("dead"));
     assertThat(mails().statistics().depth()).isEqualTo(kept.size());
     try (LargeValue value = kv.openStream(bytes("large/1"))) {
       assertThat(value).hasBinaryContent(large("stays"));
@@ -149,7 +187,10 @@ final class MarkedData {
   }
 
   private Table<String, Slim> users() {
-    return Table.builder("users", Slim.class, "name", String.class).uniqueIndex("email", "email").removed("note", "").open(kv);
+    return Table.builder("users", Slim.class, "name", String.class)
+        .uniqueIndex("email", "email")
+        .removed("note", "")
+        .open(kv);
   }
 
   private Table<Long, Member> members() {

@@ -1,29 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.erasure;
 
-import org.rocksdb.SstFileReaderIterator;
-import org.rocksdb.SstFileReader;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.Options;
-import java.util.stream.Stream;
-import java.util.regex.Pattern;
-import java.util.TreeSet;
-import java.util.TreeMap;
-import java.util.Set;
-import java.util.Map;
-import java.util.Locale;
-import java.util.List;
-import java.util.HexFormat;
-import java.util.Base64;
-import java.util.Arrays;
-import java.util.ArrayList;
-import java.nio.file.Path;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Files;
-import java.io.UncheckedIOException;
-import java.io.IOException;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.SstFileReaderIterator;
 
 /** Finds the marks of deleted data in all files of a folder. */
 final class Marks {

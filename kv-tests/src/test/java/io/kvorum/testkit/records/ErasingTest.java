@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.BeforeAll;
-import java.util.stream.Collectors;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.records.SchemaException;
+import io.kvorum.records.Table;
+import io.kvorum.records.WorkQueue;
+import io.kvorum.testkit.KvorumTest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.Map;
-import java.util.List;
-import java.time.Duration;
-import io.kvorum.testkit.KvorumTest;
-import io.kvorum.records.SchemaException;
-import io.kvorum.records.WorkQueue;
-import io.kvorum.records.Table;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.KeyRange;
-import static org.awaitility.Awaitility.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** The calls that reach the data which no delete does. */
 @KvorumTest
@@ -44,16 +45,22 @@ class ErasingTest {
 
   @Test
   void removedFieldsGetTheirDefaultsAtEveryDepth(ReplicatedKv kv) {
-    Table<Integer, Order> old = Table.builder("orders", Order.class, "id", Integer.class).index("phone", "phone").open(kv);
+    Table<Integer, Order> old =
+        Table.builder("orders", Order.class, "id", Integer.class).index("phone", "phone").open(kv);
     Line line = new Line("tea", "secret");
     old.put(new Order(1, "secret", List.of(line), Map.of("a", line)), Duration.ofDays(1));
     var expiry = old.expiryOf(1);
     Table<Integer, Slim> slim =
-        Table.builder("orders", Slim.class, "id", Integer.class).removed("phone", "").removed("lines.note", "").removed("saved.note", "").open(kv);
+        Table.builder("orders", Slim.class, "id", Integer.class)
+            .removed("phone", "")
+            .removed("lines.note", "")
+            .removed("saved.note", "")
+            .open(kv);
     slim.put(new Slim(2, List.of(), Map.of()));
     assertThat(old.eraseRemovedFields()).as("this version still has the fields").isZero();
     assertThat(stored(kv)).contains("secret");
-    assertThatThrownBy(() -> kv.transact(tx -> slim.in(tx).eraseRemovedFields())).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> kv.transact(tx -> slim.in(tx).eraseRemovedFields()))
+        .isInstanceOf(IllegalStateException.class);
 
     assertThat(slim.eraseRemovedFields()).isOne();
 
@@ -72,14 +79,16 @@ class ErasingTest {
     CountDownLatch isRemoved = new CountDownLatch(1);
     List<String> ran = new CopyOnWriteArrayList<>();
     try (var _ =
-        mails.work(1, job -> {
-          ran.add(job.payload().to());
-          isRunning.countDown();
-          isRemoved.await();
-          if (job.payload().to().equals("secret")) {
-            job.giveUp("no dead letter comes of this");
-          }
-        })) {
+        mails.work(
+            1,
+            job -> {
+              ran.add(job.payload().to());
+              isRunning.countDown();
+              isRemoved.await();
+              if (job.payload().to().equals("secret")) {
+                job.giveUp("no dead letter comes of this");
+              }
+            })) {
       isRunning.await();
 
       assertThat(mails.removeIf(mail -> mail.to().equals("secret"))).isEqualTo(2);
@@ -101,7 +110,9 @@ class ErasingTest {
         .filter(entry -> new String(entry.value(), UTF_8).contains("damage"))
         .forEach(entry -> kv.put(entry.key(), "[]".getBytes(UTF_8)));
 
-    assertThatThrownBy(() -> mails.removeIf(_ -> true)).isInstanceOf(SchemaException.class).hasMessageContaining("job broken");
+    assertThatThrownBy(() -> mails.removeIf(_ -> true))
+        .isInstanceOf(SchemaException.class)
+        .hasMessageContaining("job broken");
 
     assertThat(mails.statistics().depth()).isOne();
     assertThat(stored(kv)).doesNotContain("secret");
