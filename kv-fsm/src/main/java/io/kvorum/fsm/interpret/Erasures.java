@@ -75,10 +75,10 @@ public record Erasures(long wishTs, List<Mark> marks) {
       RaftBatch batch, Request.Erase request, @Nullable Holdings holdings, long index, long now) {
     Erasures old = of(batch);
     List<Mark> marks = new ArrayList<>(old.marks);
-    if (request.step() == Request.Erase.Step.DONE) {
+    if (request.step() == Request.Erase.Stage.DONE) {
       long done = old.upTo(Math.min(request.ts(), batch.minRetainedTs())).ts;
       marks.removeIf(mark -> mark.ts < done);
-    } else if (request.step() == Request.Erase.Step.MARK) {
+    } else if (request.step() == Request.Erase.Stage.MARK) {
       if (hasCopies(holdings)) {
         return new Outcome.Conflict(ConflictKind.WRITE, RecordKeys.holdings());
       } else if (marks.size() == MAX_MARKS) {
@@ -87,7 +87,7 @@ public record Erasures(long wishTs, List<Mark> marks) {
       marks.add(new Mark(now, index, Math.max(request.ts(), old.newest().wishTs)));
     }
     ByteBuffer record = ByteBuffer.allocate((1 + 3 * marks.size()) * Long.BYTES);
-    record.putLong(request.step() == Request.Erase.Step.WISH ? now : old.wishTs);
+    record.putLong(request.step() == Request.Erase.Stage.WISH ? now : old.wishTs);
     marks.forEach(mark -> record.putLong(mark.ts).putLong(mark.index).putLong(mark.wishTs));
     batch.putRecord(KEY.clone(), record.array());
     batch.advanceTo(now);

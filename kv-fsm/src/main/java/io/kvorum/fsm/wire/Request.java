@@ -684,9 +684,9 @@ public sealed interface Request {
   }
 
   /** One step of an erasure, see {@link io.kvorum.fsm.interpret.Erasures}. */
-  record Erase(Step step, long ts) implements Request {
+  record Erase(Stage step, long ts) implements Request {
     /** What happens. */
-    public enum Step {
+    public enum Stage {
       /** An operator asks all groups to erase now. The timestamp is not used. */
       WISH,
       /** An erasure begins. The timestamp is that of the wish which it serves, or 0. */

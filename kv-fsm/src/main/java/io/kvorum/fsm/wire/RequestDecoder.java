@@ -183,7 +183,7 @@ final class RequestDecoder {
                 && erase.getStep() != EraseProto.Step.UNSPECIFIED
                 && erase.getStep() != EraseProto.Step.UNRECOGNIZED,
             "step of an erasure");
-        yield new Request.Erase(Request.Erase.Step.valueOf(erase.getStep().name()), erase.getTs());
+        yield new Request.Erase(Request.Erase.Stage.valueOf(erase.getStep().name()), erase.getTs());
       }
       case STAGED -> {
         checkKnown(request.getStaged(), "staged request");

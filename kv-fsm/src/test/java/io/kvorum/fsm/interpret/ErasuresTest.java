@@ -13,7 +13,7 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.Request.Erase.Step;
+import io.kvorum.fsm.wire.Request.Erase.Stage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -36,7 +36,7 @@ final class ErasuresTest {
       var _ = commit(store, new Request.Write(List.of(Mutation.put(KEY, KEY))));
       Request refused = new Request.Write(List.of(), List.of(Update.putIfAbsent(KEY, KEY)));
       Outcome.Unmet before = (Outcome.Unmet) apply(store, new Request.Once(session, 1, 0, refused));
-      long mark = commit(store, new Request.Erase(Step.MARK, 0));
+      long mark = commit(store, new Request.Erase(Stage.MARK, 0));
       Outcome after = apply(store, new Request.Once(session, 2, 0, refused));
 
       apply(store, new Request.Watermark(mark - 1));
@@ -54,17 +54,17 @@ final class ErasuresTest {
   @EnumSource
   void aMarkIsDoneOnlyBelowTheWatermark(StoreKind kind) {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      long first = commit(store, new Request.Erase(Step.MARK, 0));
-      long wish = commit(store, new Request.Erase(Step.WISH, 0));
-      long second = commit(store, new Request.Erase(Step.MARK, wish));
+      long first = commit(store, new Request.Erase(Stage.MARK, 0));
+      long wish = commit(store, new Request.Erase(Stage.WISH, 0));
+      long second = commit(store, new Request.Erase(Stage.MARK, wish));
       assertThat(Erasures.of(store).wished().ts()).isEqualTo(second);
 
       apply(store, new Request.Watermark(second - 1));
-      apply(store, new Request.Erase(Step.DONE, second));
+      apply(store, new Request.Erase(Stage.DONE, second));
       assertThat(Erasures.of(store).done().ts()).isEqualTo(first);
 
       apply(store, new Request.Watermark(second));
-      apply(store, new Request.Erase(Step.DONE, second));
+      apply(store, new Request.Erase(Stage.DONE, second));
       assertThat(Erasures.of(store))
           .isEqualTo(new Erasures(wish, List.of(new Erasures.Mark(second, 3, wish))));
     }
@@ -72,7 +72,7 @@ final class ErasuresTest {
 
   @ParameterizedTest
   @EnumSource
-  void eachStepCrossesTheWireAndNeedsLevelSix(Step step) {
+  void eachStepCrossesTheWireAndNeedsLevelSix(Stage step) {
     Command command = new Command(5, List.of(new Request.Erase(step, 7)));
     assertThat(Commands.decode(Commands.stamp(Commands.of(command.requests()), 5, 6)))
         .isEqualTo(command);

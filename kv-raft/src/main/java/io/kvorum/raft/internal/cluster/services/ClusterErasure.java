@@ -68,7 +68,7 @@ public record ClusterErasure(NodeServices services) {
     Reply reply =
         Waiting.until(
             deadline,
-            first().urgently(new Request.Erase(Request.Erase.Step.WISH, 0), deadline),
+            first().urgently(new Request.Erase(Request.Erase.Stage.WISH, 0), deadline),
             UnavailableException::new);
     long wishTs = WriteResults.commit(reply.position(), reply.outcomes().getFirst()).timestamp();
     first().context().audit().log(AuditEvent.of("erase", origin).with("timestamp", wishTs));

@@ -11,7 +11,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.OwnerRecords;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.Request.Erase.Step;
+import io.kvorum.fsm.wire.Request.Erase.Stage;
 import io.kvorum.raft.internal.client.owners.OwnerSweep;
 import io.kvorum.raft.internal.group.disk.FileMaintenance;
 import io.kvorum.raft.internal.group.maintenance.Maintenance;
@@ -232,7 +232,7 @@ public final class GroupErasure implements AutoCloseable {
           server.isReadyLeader() && replica.level().has(Request.ERASURE_LEVEL) ? refresh() : null;
       if (now != null && isMarkDue(now, TimeUnit.NANOSECONDS.toMillis(nanos))) {
         sweepOwners();
-        propose(new Request.Erase(Step.MARK, wishTs()));
+        propose(new Request.Erase(Stage.MARK, wishTs()));
       }
     } catch (KvException | IllegalStateException e) {
       scheduler.reportStep(e); // then it begins afterwards
@@ -250,7 +250,7 @@ public final class GroupErasure implements AutoCloseable {
         hasSweptOwners = true;
       }
       if (!Erasures.hasCopies(StateReads.held(store).holdings().orElse(null))) {
-        propose(new Request.Erase(Step.MARK, wishTs()));
+        propose(new Request.Erase(Stage.MARK, wishTs()));
       }
       hasSweptOwners = Erasures.of(store).newest().equals(now.erasures().newest());
       if (hasSweptOwners) {
@@ -319,7 +319,7 @@ public final class GroupErasure implements AutoCloseable {
       }
     }
     if (done >= goal) {
-      propose(new Request.Erase(Step.DONE, done));
+      propose(new Request.Erase(Stage.DONE, done));
     } else if (!isBusy && !behind.isEmpty()) {
       // The leader goes last: its log serves the others until they have caught up.
       var _ = behind.size() > 1 && behind.remove(server.self());
