@@ -173,7 +173,8 @@ class ErasureTest {
   @Test
   void itGoesOnAfterKills() throws IOException {
     Random random = new Random(MarkedData.SEED);
-    String sync = "sync=" + SyncMode.values()[random.nextInt(SyncMode.values().length)];
+    List<SyncMode> modes = List.of(SyncMode.values());
+    String sync = "sync=" + modes.get(random.nextInt(modes.size()));
     try (ProcessCluster cluster =
         ProcessCluster.start(
             folder,
