@@ -29,7 +29,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -206,9 +205,10 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
         .filter(head -> head.bytes() == bytes && sha256.equals(head.sha256()));
   }
 
-  private static <T> Optional<T> unlessDenied(Supplier<Optional<T>> request) {
+  private static <T, E extends Exception> Optional<T> unlessDenied(
+      Outages.Step<Optional<T>, E> request) throws E {
     try {
-      return request.get();
+      return request.run();
     } catch (UnavailableException e) {
       if (!ObjectStorage.isDenied(e)) {
         throw e;
@@ -254,26 +254,20 @@ final class BucketFileSystem extends FileSystem implements ObjectStorage {
 
   @Override
   public void retire(Path backup) throws IOException {
-    tryDeleting(backup); // or the backup would be hidden, and stay
+    var _ = tryDeleting(backup); // or the backup would be hidden, and stay
     replace(Mark.UNFINISHED.of(backup), new byte[0]);
   }
 
   /* No object has this name. Below the backup, its delete marker could be listed as a backup. */
-  private void tryDeleting(Path backup) throws IOException {
-    writes.delete(key(backup.resolveSibling("NOTHING")));
+  private Path tryDeleting(Path backup) throws IOException {
+    Path nothing = backup.resolveSibling("NOTHING");
+    writes.delete(key(nothing));
+    return nothing;
   }
 
   @Override
   public boolean mayDelete(Path backup) throws IOException {
-    try {
-      tryDeleting(backup);
-      return true;
-    } catch (UnavailableException e) {
-      if (!ObjectStorage.isDenied(e)) {
-        throw e;
-      }
-      return false;
-    }
+    return unlessDenied(() -> Optional.of(tryDeleting(backup))).isPresent();
   }
 
   @Override

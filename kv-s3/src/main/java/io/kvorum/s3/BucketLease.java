@@ -218,14 +218,11 @@ final class BucketLease implements BackupStorage.Lock {
   /* The SDK sends nothing from an interrupted thread, and an interrupt ends its request. */
   private synchronized void release() {
     boolean wasInterrupted = Thread.interrupted();
-    try {
-      for (int i = 0; i < RELEASE_ATTEMPTS && !tryRelease() && Thread.interrupted(); i++) {
-        wasInterrupted = true;
-      }
-    } finally {
-      if (wasInterrupted) {
-        Thread.currentThread().interrupt();
-      }
+    for (int i = 0; i < RELEASE_ATTEMPTS && !tryRelease() && Thread.interrupted(); i++) {
+      wasInterrupted = true;
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -31,7 +31,7 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
  * attempt, and is conditional on that ETag. A successor writes only after the check. So however
  * long a request is delayed, it replaces nothing that a successor has written.
  */
-final class BucketWrites {
+record BucketWrites(Bucket bucket, Set<BucketLease> leases) {
 
   private static final Logger LOG = LoggerFactory.getLogger(BucketWrites.class);
 
@@ -39,14 +39,6 @@ final class BucketWrites {
   private static final int PART_BYTES = 8 << 20;
 
   private static final String TYPE = "application/octet-stream";
-
-  private final Bucket bucket;
-  private final Set<BucketLease> leases;
-
-  BucketWrites(Bucket bucket, Set<BucketLease> leases) {
-    this.bucket = bucket;
-    this.leases = leases;
-  }
 
   private <T> T fenced(Outages.Step<T, IOException> change) throws IOException {
     return bucket

@@ -55,7 +55,7 @@ public final class BackupsCommand {
       Instant erased = BackupFolder.erasedBefore(folder);
       terminal.print(
           erased.equals(Instant.EPOCH)
-              ? "the folder holds erased data until its backups from before an erasure are pruned"
+              ? "the folder holds erased data until kv backups prune deletes its older backups"
               : "the folder is free of data that was deleted before " + erased);
     }
     return 0;

@@ -91,17 +91,10 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     Commit last = restore(builder(), backup);
     Instant moment = Instant.ofEpochMilli(LogTime.millisOf(last.timestamp()));
-    Terminal terminal = Terminal.of(spec);
-    if (json) {
-      terminal.print(
-          new JsonObject()
-              .with("timestamp", last.timestamp())
-              .with("time", moment.toString())
-              .toString());
-    } else {
-      terminal.print(
-          "restored into " + dir + " up to commit " + last.timestamp() + ", of " + moment);
-    }
+    JsonObject result =
+        new JsonObject().with("timestamp", last.timestamp()).with("time", moment.toString());
+    String text = "restored into " + dir + " up to commit " + last.timestamp() + ", of " + moment;
+    Terminal.of(spec).print(json ? result.toString() : text);
     return 0;
   }
 

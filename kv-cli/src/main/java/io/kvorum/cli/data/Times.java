@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /** A time or an age as an argument. */
 public final class Times {
 
-  private static final Pattern AGE = Pattern.compile("(\\d{1,6}) ?(d|h|min)");
+  private static final Pattern AGE = Pattern.compile("(\\d{1,6}) ?(d|h|min|s)");
 
   private Times() {}
 
@@ -22,12 +22,13 @@ public final class Times {
     Matcher age = AGE.matcher(text.strip().toLowerCase(Locale.ROOT));
     if (!age.matches()) {
       throw new InvalidInputException(
-          "\"" + text + "\" is not a valid age; write it as 30d, 12h or 90min");
+          "\"" + text + "\" is not a length of time; write it as 30d, 12h, 90min or 15s");
     }
     long count = Long.parseLong(age.group(1));
     return switch (age.group(2)) {
       case "d" -> Duration.ofDays(count);
       case "h" -> Duration.ofHours(count);
+      case "s" -> Duration.ofSeconds(count);
       default -> Duration.ofMinutes(count);
     };
   }

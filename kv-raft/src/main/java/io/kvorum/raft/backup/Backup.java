@@ -39,17 +39,16 @@ public record Backup(Path path, Commit last) {
     if (!RestorePoint.areIn(path)) {
       return BackupManifest.read(path).lostKeys();
     }
-    try {
-      List<byte[]> keys = new ArrayList<>();
-      for (Path group :
-          new RestorePoints(path).newest(MvccStore.LATEST).timestamps(path).keySet()) {
-        new RestorePlan(group)
-            .base(MvccStore.LATEST, any -> {})
-            .ifPresent(newest -> keys.addAll(newest.lostKeys()));
-      }
-      return keys;
-    } catch (IOException e) {
-      throw Folders.unreadable(path, e);
+    return Folders.despitePruning(path, this::lostKeysOfAllGroups, any -> true);
+  }
+
+  private List<byte[]> lostKeysOfAllGroups() throws IOException {
+    List<byte[]> keys = new ArrayList<>();
+    for (Path group : new RestorePoints(path).newest(MvccStore.LATEST).timestamps(path).keySet()) {
+      new RestorePlan(group)
+          .base(MvccStore.LATEST, any -> {})
+          .ifPresent(newest -> keys.addAll(newest.lostKeys()));
     }
+    return keys;
   }
 }

@@ -19,19 +19,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /** Checks the backups of a run that has ended: restores them in this process, and damages them. */
-final class Restores {
-
-  private final KeptBackups backups;
-  private final boolean sharded;
-  private final Past past;
-  private final Random random;
-
-  Restores(KeptBackups backups, boolean sharded, Past past, Random random) {
-    this.backups = backups;
-    this.sharded = sharded;
-    this.past = past;
-    this.random = random;
-  }
+record Restores(KeptBackups backups, boolean sharded, Past past, Random random) {
 
   /** Returns the timestamp that was drawn and restored. */
   long judge() throws IOException {

@@ -69,7 +69,10 @@ public record ErasureState(long erasedTs, boolean isFulfilled, String waitsFor) 
   /** The end of a caller's wait. */
   public static UnavailableException goesOn(String waitsFor) {
     return new UnavailableException(
-        "the erasure is not complete yet, and goes on. It waits for " + waitsFor, null);
+        "the erasure is not complete yet, and goes on. It waits for "
+            + waitsFor
+            + ". Start or remove a member that is away, and close any cursor or snapshot that is named",
+        null);
   }
 
   public Instant erasedBefore() {

@@ -59,17 +59,16 @@ public final class Folders {
       plan.backups().forEach(backup -> erased.accept(backup.erasedTs()));
       plan.damaged().forEach((backup, why) -> erased.accept(0));
       // What an archived command holds has ended no sooner than the first of them was written.
+      LogFile.Visitor untilCommand =
+          (file, entry) -> {
+            if (entry.command() != null) {
+              erased.accept(Commands.decode(entry.command()).clockHint());
+            }
+            return entry.command() == null;
+          };
       long before = erased.getCount();
       for (int i = 0; i < plan.files().size() && erased.getCount() == before; i++) {
-        var _ =
-            plan.files()
-                .get(i)
-                .read((file, entry) -> {
-                  if (entry.command() != null) {
-                    erased.accept(Commands.decode(entry.command()).clockHint());
-                  }
-                  return entry.command() == null;
-                });
+        var _ = plan.files().get(i).read(untilCommand);
       }
     }
     return erased.getCount() == 0 ? 0 : erased.getMin();

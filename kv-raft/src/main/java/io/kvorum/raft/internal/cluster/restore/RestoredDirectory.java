@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  * that of a group of one: empty replicas beside it could elect each other, and the backup would be
  * lost.
  */
-public final class RestoredDirectory {
+public record RestoredDirectory(GroupSettings settings, Path root) {
 
   /* A directory is first marked as in use, and gets its owner last: a start refuses a directory in
    * between. */
@@ -48,14 +48,6 @@ public final class RestoredDirectory {
   private static final List<String> NO_CONTENT = List.of("lost+found", "LOCK");
 
   private static final String SCRATCH = "restoring";
-
-  private final GroupSettings settings;
-  private final Path root;
-
-  private RestoredDirectory(GroupSettings settings, Path root) {
-    this.settings = settings;
-    this.root = root;
-  }
 
   /**
    * Fills the directory.
