@@ -3,11 +3,13 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
+import io.kvorum.store.codec.UndoRecord;
 import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.BatchRecords;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -127,6 +129,43 @@ final class Collector {
       engine.writeRepeatable(changes);
       return more ? due.key() : null;
     }
+  }
+
+  /**
+   * Empties the values that had expired by a timestamp in the next undo records that are not due
+   * yet. Such a value is there if its key was written again before it was collected.
+   *
+   * @param ts at or below the watermark
+   * @return where to go on; null at the end
+   */
+  byte @Nullable [] emptySome(byte[] start, long ts, Engine engine) {
+    BatchRecords changes = new BatchRecords();
+    try (RecordIterator undo = db.records(start, StoreKeys.undoDueAt(ts))) {
+      boolean more = undo.first();
+      for (long bytes = 0; more && bytes < BATCH_BYTES; more = undo.next()) {
+        byte[] stored = undo.value();
+        byte[] left =
+            UndoRecord.encode(
+                UndoRecord.entries(stored).stream().map(entry -> emptied(entry, ts)).toList());
+        if (left.length < stored.length) {
+          changes.put(undo.key(), left);
+        }
+        bytes += stored.length;
+      }
+      engine.writeRepeatable(changes);
+      return more ? undo.key() : null;
+    }
+  }
+
+  private static UndoRecord.Entry emptied(UndoRecord.Entry entry, long ts) {
+    byte[] version = entry.version();
+    if (VersionBytes.commitTs(version) > ts
+        || VersionBytes.isLiveAt(version, ts)
+        || VersionBytes.isLarge(version)) {
+      return entry;
+    }
+    int header = version.length - VersionBytes.valueLength(version);
+    return new UndoRecord.Entry(entry.key(), Arrays.copyOf(version, header));
   }
 
   /** See {@link StoreFiles#collectedBytes}. Any thread. */

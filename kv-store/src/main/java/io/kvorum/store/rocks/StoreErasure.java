@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One erasure of one generation's files, in steps that may be repeated. Public for the replica; no
@@ -58,18 +60,27 @@ public final class StoreErasure {
         }
       }
       long written = writing(engine.database()::latestSequence);
-      byte[][] next = {StoreKeys.garbageAfter(ts)};
-      while (mustRewrite()
-          && writing(
-              () -> (next[0] = engine.collector().forgetSome(next[0], written, engine)) != null)) {
-        if (!goesOn.getAsBoolean()) {
-          return false;
-        }
+      Collector collector = engine.collector();
+      if (mustRewrite()
+          && !(walk(StoreKeys.garbageAfter(ts), at -> collector.forgetSome(at, written, engine), goesOn)
+              && walk(StoreKeys.undoFirst(), at -> collector.emptySome(at, ts, engine), goesOn))) {
+        return false;
       }
       sequence = writing(engine.database()::latestSequence);
     }
     long oldest = writing(() -> engine.database().property("rocksdb.oldest-snapshot-sequence"));
     return !mustRewrite() || oldest == 0 || oldest >= sequence;
+  }
+
+  /* A step returns where to go on, or null at the end. False if the walk has ended early. */
+  private boolean walk(byte[] start, Function<byte[], byte @Nullable []> step, BooleanSupplier goesOn) {
+    byte[][] next = {start};
+    while (writing(() -> (next[0] = step.apply(next[0])) != null)) {
+      if (!goesOn.getAsBoolean()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private boolean mustRewrite() {

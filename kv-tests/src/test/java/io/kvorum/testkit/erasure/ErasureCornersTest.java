@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.erasure;
+
+import static io.kvorum.testkit.erasure.MarkedData.PATIENCE;
+import static io.kvorum.testkit.erasure.MarkedData.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.ReadOptions;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.ThrowawayGroup;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Rare orders of events, each of which could leave data behind, lose some, or stop an erasure. */
+@Timeout(400)
+@Tag("slow")
+class ErasureCornersTest {
+  private static final byte[] KEY = bytes("key");
+
+  @Test
+  void anExpiredValueGoesThoughItsKeyIsWrittenDuringTheErasure() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
+      group.kv().put(KEY, bytes(Marks.gone("expired", 0)), Duration.ofMillis(1));
+      await().atMost(PATIENCE).until(() -> group.kv().get(KEY) == null);
+      group.kv().put(bytes("other"), KEY, Duration.ofDays(1)).timestamp();
+      Instant called = wish(group.node());
+      long between = group.kv().put(KEY, KEY).timestamp();
+      group.kv().put(bytes("other"), new byte[1]);
+
+      await().atMost(PATIENCE).until(() -> isErased(group.node(), called));
+
+      assertThat(Marks.in(group.cluster().directory("n1"))).isEmpty();
+      assertThat(group.kv().get(KEY)).isEqualTo(KEY);
+      assertThat(group.kv().get(KEY, ReadOptions.at(between - 1))).isNull();
+      assertThat(group.kv().get(bytes("other"), ReadOptions.at(between))).isEqualTo(KEY);
+    }
+  }
+
+  /** Begins an erasure, which then gives running transactions ten seconds. */
+  private static Instant wish(KvNode node) {
+    Instant called = Instant.now().minusMillis(1);
+    assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(3))).hasMessageContaining("goes on");
+    return called;
+  }
+
+  private static boolean isErased(KvNode node, Instant time) {
+    return node.cluster().status().erasedBefore().isAfter(time);
+  }
+}
