@@ -41,6 +41,14 @@ class ErasureCornersTest {
     }
   }
 
+  @Test
+  void aCallRightAfterTheFoundingWaitsForTheFeatureLevel() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
+      Instant called = Instant.now().minusMillis(1);
+      assertThat(group.node().cluster().erase(PATIENCE)).isAfter(called);
+    }
+  }
+
   /** Begins an erasure, which then gives running transactions ten seconds. */
   private static Instant wish(KvNode node) {
     Instant called = Instant.now().minusMillis(1);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.cluster.services;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.group.WriteResults;
@@ -59,12 +61,7 @@ public record ClusterErasure(NodeServices services) {
 
   private long wish(Deadline deadline, Origin origin) {
     refuseForSnapshot(deadline);
-    first()
-        .level()
-        .obstacleTo(Request.ERASURE_LEVEL)
-        .ifPresent(obstacle -> {
-          throw obstacle;
-        });
+    awaitLevel(deadline);
     Reply reply =
         Waiting.until(
             deadline,
@@ -73,6 +70,19 @@ public record ClusterErasure(NodeServices services) {
     long wishTs = WriteResults.commit(reply.position(), reply.outcomes().getFirst()).timestamp();
     first().context().audit().log(AuditEvent.of("erase", origin).with("timestamp", wishTs));
     return wishTs;
+  }
+
+  /* A group that has just begun is about to raise its level. */
+  private void awaitLevel(Deadline deadline) {
+    while (true) {
+      KvException obstacle = first().level().obstacleTo(Request.ERASURE_LEVEL).orElse(null);
+      if (obstacle == null) {
+        return;
+      } else if (obstacle instanceof UpgradeIncompleteException || deadline.hasPassed()) {
+        throw obstacle;
+      }
+      first().context().scheduler().pause(POLL_NANOS, "before an erasure");
+    }
   }
 
   private void refuseForSnapshot(Deadline deadline) {
