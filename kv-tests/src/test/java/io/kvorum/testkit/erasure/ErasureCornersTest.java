@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.ThrowawayGroup;
 import java.time.Duration;
@@ -46,6 +47,25 @@ class ErasureCornersTest {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
       Instant called = Instant.now().minusMillis(1);
       assertThat(group.node().cluster().erase(PATIENCE)).isAfter(called);
+    }
+  }
+
+  @Test
+  void anEarlierCallDoesNotShortenTheRetentionOfANewGroup() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.retention(Duration.ofDays(90)))) {
+      KvNode node = group.node();
+      var _ = node.cluster().erase(PATIENCE);
+      node.groups().add("new", group.cluster().group());
+      node.groups().get("new").awaitLeader(PATIENCE);
+      ReplicatedKv kv = node.groups().get("new").kv().withTimeout(PATIENCE);
+      ReadOptions past = ReadOptions.at(kv.put(KEY, KEY).timestamp());
+      kv.delete(KEY);
+      await().atMost(PATIENCE).until(() -> node.groups().get("new").featureLevel() >= 6);
+
+      group.clock().advance(Duration.ofDays(31));
+
+      // A call would have raised the watermark after ten seconds.
+      await().during(Duration.ofSeconds(15)).atMost(PATIENCE).until(() -> kv.get(KEY, past) != null);
     }
   }
 

@@ -168,6 +168,12 @@ public final class GroupErasure implements AutoCloseable {
     return now.foundedTs() > wishTs();
   }
 
+  /* A mark that serves a wish overrules the retention, so an earlier wish must not count. */
+  private long wishFor(Known now) {
+    long wishTs = wishTs();
+    return now.foundedTs() > wishTs ? 0 : wishTs;
+  }
+
   /* On the timer, so it leaves the store alone. */
   private void poll() {
     Known now = known;
@@ -190,7 +196,7 @@ public final class GroupErasure implements AutoCloseable {
   private boolean isMarkDue(Known now, long inMillis) {
     Erasures.Mark newest = now.erasures().newest();
     long sinceMillis = LogTime.millisOf(Math.max(newest.ts(), now.foundedTs()));
-    return (wishTs() > newest.wishTs() && !isFoundedLater(now))
+    return wishFor(now) > newest.wishTs()
         || replica.state().clock().millis() + inMillis - sinceMillis >= periodMillis;
   }
 
@@ -232,7 +238,7 @@ public final class GroupErasure implements AutoCloseable {
           server.isReadyLeader() && replica.level().has(Request.ERASURE_LEVEL) ? refresh() : null;
       if (now != null && isMarkDue(now, TimeUnit.NANOSECONDS.toMillis(nanos))) {
         sweepOwners();
-        propose(new Request.Erase(Stage.MARK, wishTs()));
+        propose(new Request.Erase(Stage.MARK, wishFor(now)));
       }
     } catch (KvException | IllegalStateException e) {
       scheduler.reportStep(e); // then it begins afterwards
@@ -250,7 +256,7 @@ public final class GroupErasure implements AutoCloseable {
         hasSweptOwners = true;
       }
       if (!Erasures.hasCopies(StateReads.held(store).holdings().orElse(null))) {
-        propose(new Request.Erase(Stage.MARK, wishTs()));
+        propose(new Request.Erase(Stage.MARK, wishFor(now)));
       }
       hasSweptOwners = Erasures.of(store).newest().equals(now.erasures().newest());
       if (hasSweptOwners) {
