@@ -7,15 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.KvException;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.ThrowawayGroup;
+import io.kvorum.testkit.process.ProcessCluster;
+import io.kvorum.testkit.process.RelayedHosts;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Rare orders of events, each of which could leave data behind, lose some, or stop an erasure. */
 @Timeout(400)
@@ -66,6 +73,30 @@ class ErasureCornersTest {
 
       // A call would have raised the watermark after ten seconds.
       await().during(Duration.ofSeconds(15)).atMost(PATIENCE).until(() -> kv.get(KEY, past) != null);
+    }
+  }
+
+  @Test
+  void aLeaderThatIsCutOffErasesAfterItsLogWasShortened(@TempDir Path folder) {
+    RelayedHosts hosts = RelayedHosts.create(folder, 3);
+    String program = ErasureTest.Program.class.getName();
+    try (ProcessCluster cluster = ProcessCluster.start(folder, hosts, 3, program, List.of("election=1500-2500"))) {
+      cluster.awaitEveryLog();
+      String old = cluster.awaitLeader();
+      List<Mutation> write = List.of(Mutation.put(KEY, KEY));
+      var _ = cluster.kv(old, PATIENCE).write(write);
+      Instant called = Instant.now().minusMillis(1);
+      var _ = cluster.process(old).ask("WISH", PATIENCE);
+      await().pollInterval(Duration.ofMillis(10)).atMost(PATIENCE).until(() ->
+          cluster.ids().stream().anyMatch(id -> cluster.process(id).ask("WORKS", PATIENCE).equals("true")));
+
+      // As nobody answers, the leader begins with its own files, behind an entry that is lost.
+      hosts.isolate(old);
+      assertThatThrownBy(() -> cluster.kv(old, Duration.ofSeconds(6)).write(write)).isInstanceOf(KvException.class);
+      String next = cluster.awaitLeaderAmong(cluster.others(old));
+      hosts.heal();
+
+      await().atMost(PATIENCE).until(() -> Instant.parse(cluster.process(next).ask("ERASED", PATIENCE)).isAfter(called));
     }
   }
 

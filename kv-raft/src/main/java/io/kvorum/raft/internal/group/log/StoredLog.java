@@ -42,10 +42,17 @@ public final class StoredLog {
   /** Whether no file holds an entry up to this index, for good. The log may be open. */
   public static boolean beginsAfter(Path directory, long index) throws IOException {
     List<Segment> segments = Segment.in(directory);
-    if (!segments.isEmpty()) {
+    boolean isCut = segments.stream().allMatch(segment -> segment.start() > index);
+    if (isCut && !segments.isEmpty()) {
       DurableFiles.sync(directory);
     }
-    return segments.stream().allMatch(segment -> segment.start() > index);
+    return isCut;
+  }
+
+  /** Whether a file goes on past this index, so that the log cannot be cut there. */
+  public static boolean spans(Path directory, long index) throws IOException {
+    return Segment.in(directory).stream()
+        .anyMatch(each -> each.start() <= index && (each.isOpen() || each.end() > index));
   }
 
   /** The last entry that names the members, committed or not; empty if the log holds none. */

@@ -139,7 +139,7 @@ final class MemberErasure implements AutoCloseable {
       cleanIndex = 0;
       ts = reached;
     }
-    // Again after a copy that was broken off, or if a new leader has shortened the log.
+    // Again after a copy that was broken off, or if the log had to be closed anew.
     if (cleanIndex <= logEnd || parts != checkpointer.receivedParts()) {
       Optional<String> obstacle = rewrite();
       if (obstacle.isPresent()) {
@@ -151,7 +151,11 @@ final class MemberErasure implements AutoCloseable {
       checkpointer.renew();
       cleanIndex = applied;
     }
-    if (!checkpointer.erase(cleanIndex, logEnd, parts) || !isLogCut()) {
+    if (StoredLog.spans(context.directory().log(context.group()), logEnd)) {
+      logEnd = replica.server().endLogFile(); // a new leader has replaced the end of the file
+      cleanIndex = 0;
+      return Optional.of("a new file of its log");
+    } else if (!checkpointer.erase(cleanIndex, logEnd, parts) || !isLogCut()) {
       return Optional.of("a backup or a copy that needs its older files");
     } else if (ofStore != null && !ofStore.isComplete()) {
       return Optional.of("an open cursor");
