@@ -15,7 +15,10 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.RelayedHosts;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -100,6 +103,21 @@ class ErasureCornersTest {
     }
   }
 
+  @Test
+  void aCallOvertakesAnAutomaticErasureThatWaits() throws IOException {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
+      Duration step = Duration.ofDays(25);
+      Path outdated = Files.createDirectory(group.cluster().directory("n1").resolve("outdated"));
+      Files.setLastModifiedTime(outdated, FileTime.from(Instant.now().plus(step).minusSeconds(60)));
+      group.clock().advance(step);
+      await().atMost(PATIENCE).until(() -> waitsForOutdated(group.node()));
+
+      var _ = group.node().cluster().erase(PATIENCE);
+
+      assertThat(outdated).doesNotExist();
+    }
+  }
+
   /** Begins an erasure, which then gives running transactions ten seconds. */
   private static Instant wish(KvNode node) {
     Instant called = Instant.now().minusMillis(1);
@@ -109,5 +127,9 @@ class ErasureCornersTest {
 
   private static boolean isErased(KvNode node, Instant time) {
     return node.cluster().status().erasedBefore().isAfter(time);
+  }
+
+  private static boolean waitsForOutdated(KvNode node) {
+    return node.cluster().status().erasureWaitsFor().orElse("").contains("outdated/");
   }
 }

@@ -313,7 +313,7 @@ public final class GroupErasure implements AutoCloseable {
     List<String> behind = new ArrayList<>();
     long done = Long.MAX_VALUE;
     boolean isBusy = false;
-    for (Map.Entry<String, Optional<ErasureProto>> member : askAll(goal).entrySet()) {
+    for (Map.Entry<String, Optional<ErasureProto>> member : askAll(0).entrySet()) {
       ErasureProto answer = member.getValue().orElse(null);
       done = Math.min(done, answer == null ? 0 : answer.getErasedTs());
       if (answer == null) {
@@ -340,7 +340,10 @@ public final class GroupErasure implements AutoCloseable {
         + (waitsFor.isEmpty() ? " to rewrite its files" : ", which waits for " + waitsFor);
   }
 
-  /* An answer is empty if the member is silent. */
+  /*
+   * An answer is empty if the member is silent. Another timestamp begins the readers' grace anew,
+   * so a question that is not about readers has 0.
+   */
   private SortedMap<String, Optional<ErasureProto>> askAll(long ts) {
     RaftGroup.Configuration members = server.configuration();
     Set<String> all = new TreeSet<>(members.voters().keySet());
@@ -388,7 +391,7 @@ public final class GroupErasure implements AutoCloseable {
         .setIsWorking(own.isWorking()) // first: an attempt may end meanwhile
         .setErasedTs(own.doneTs())
         .setWaitsFor(own.waitsFor())
-        .setIsRead(isRead(step.getFirst()))
+        .setIsRead(step.getFirst() != 0 && step.getSecond() == 0 && isRead(step.getFirst()))
         .build();
   }
 
