@@ -118,6 +118,22 @@ class ErasureCornersTest {
     }
   }
 
+  @Test
+  void aCallSparesWhatIsSetAsideAfterIt() throws IOException {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
+      KvNode node = group.node();
+      node.kv().put(KEY, KEY);
+      Instant called = wish(node);
+      Path outdated = Files.createDirectory(group.cluster().directory("n1").resolve("outdated"));
+
+      await().atMost(PATIENCE).until(() -> waitsForOutdated(node) || isErased(node, called));
+      assertThat(outdated).exists();
+
+      var _ = node.cluster().erase(PATIENCE);
+      assertThat(outdated).doesNotExist();
+    }
+  }
+
   /** Begins an erasure, which then gives running transactions ten seconds. */
   private static Instant wish(KvNode node) {
     Instant called = Instant.now().minusMillis(1);

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node.replica;
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.fsm.interpret.Erasures;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.OwnerRecords;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.group.disk.FileMaintenance;
@@ -35,7 +36,7 @@ final class MemberErasure implements AutoCloseable {
   private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Without a wish, a replica that was set aside stays for this part of the span. */
+  /** A replica that was set aside after the last wish stays for this part of the span. */
   private static final int PARTS_OF_SPAN = 10;
 
   private final Replica replica;
@@ -161,7 +162,7 @@ final class MemberErasure implements AutoCloseable {
       return Optional.of("an open cursor");
     } else if (!context.blobRepair().deleteNow()) { // after the log: a backup may need them
       return Optional.of("large values that are being written or read, or a group that is stopped");
-    } else if (!deleteSetAside(erasures.upTo(ts).wishTs() > erasures.done().wishTs())) {
+    } else if (!deleteSetAside(erasures.upTo(ts).wishTs())) {
       return Optional.of("the end of the time for which it keeps outdated/");
     }
     DurableFiles.sync(context.directory().root());
@@ -209,12 +210,13 @@ final class MemberErasure implements AutoCloseable {
   }
 
   /* After a recovery, an operator may want to save writes from there. */
-  private boolean deleteSetAside(boolean isWished) throws IOException {
+  private boolean deleteSetAside(long wishTs) throws IOException {
     long keptMillis = context.settings().eraseWithin().dividedBy(PARTS_OF_SPAN).toMillis();
     for (Path each : DurableFiles.list(context.directory().root())) {
       if (String.valueOf(each.getFileName()).matches("outdated|unfinished-copy-.*")) {
-        long age = replica.state().clock().millis() - Files.getLastModifiedTime(each).toMillis();
-        if (!isWished && age < keptMillis) {
+        long since = Files.getLastModifiedTime(each).toMillis();
+        long age = replica.state().clock().millis() - since;
+        if (since > LogTime.millisOf(wishTs) && age < keptMillis) {
           return false;
         }
         DurableFiles.deleteTree(each);
