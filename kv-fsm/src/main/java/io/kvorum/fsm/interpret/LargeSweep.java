@@ -122,6 +122,12 @@ final class LargeSweep {
     return Arrays.copyOf(key, key.length + 1);
   }
 
+  /** Whether a stored record is of a walk that has not ended. Such a record names a key. */
+  static boolean isUnderWay(byte @Nullable [] record) {
+    Progress progress = Progress.of(record);
+    return progress.done() != progress.target();
+  }
+
   /** The watermark up to which all was swept, of a stored record. */
   static long done(byte @Nullable [] record) {
     return Progress.of(record).done();

@@ -81,9 +81,13 @@ public final class StateReads {
 
   /** Whether the large values are gone that no read at or above a timestamp can see. */
   public static boolean isSweptTo(StoreReader store, long ts) {
-    return ts == 0
-        || store.scanRecords(RecordKeys.all(RecordKeys.LARGE_VERSION), 1).isEmpty()
-        || LargeSweep.done(store.getRecord(RecordKeys.sweep())) >= ts;
+    if (ts == 0) {
+      return true;
+    }
+    byte[] sweep = store.getRecord(RecordKeys.sweep());
+    return LargeSweep.done(sweep) >= ts
+        || (!LargeSweep.isUnderWay(sweep)
+            && store.scanRecords(RecordKeys.all(RecordKeys.LARGE_VERSION), 1).isEmpty());
   }
 
   /**

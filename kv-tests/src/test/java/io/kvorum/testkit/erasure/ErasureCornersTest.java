@@ -15,6 +15,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.ThrowawayGroup;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.RelayedHosts;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,6 +132,22 @@ class ErasureCornersTest {
 
       var _ = node.cluster().erase(PATIENCE);
       assertThat(outdated).doesNotExist();
+    }
+  }
+
+  /** The walk over the large values takes 64 at a time, and notes the last key of a full slice. */
+  @Test
+  void theKeyOfTheLastLargeValueGoes() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
+      ReplicatedKv kv = group.kv().withTimeout(PATIENCE);
+      for (int i = 0; i < 64; i++) {
+        kv.putStream(bytes("large/" + Marks.gone("key", i)), new ByteArrayInputStream(new byte[5 << 18]));
+      }
+      kv.deletePrefix(bytes("large/"));
+
+      var _ = group.node().cluster().erase(PATIENCE);
+
+      assertThat(Marks.in(group.cluster().directory("n1"))).isEmpty();
     }
   }
 
