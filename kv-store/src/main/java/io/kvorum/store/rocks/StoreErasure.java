@@ -62,7 +62,10 @@ public final class StoreErasure {
       long written = writing(engine.database()::latestSequence);
       Collector collector = engine.collector();
       if (mustRewrite()
-          && !(walk(StoreKeys.garbageAfter(ts), at -> collector.forgetSome(at, written, engine), goesOn)
+          && !(walk(
+                  StoreKeys.garbageAfter(ts),
+                  at -> collector.forgetSome(at, written, engine),
+                  goesOn)
               && walk(StoreKeys.undoFirst(), at -> collector.emptySome(at, ts, engine), goesOn))) {
         return false;
       }
@@ -73,7 +76,8 @@ public final class StoreErasure {
   }
 
   /* A step returns where to go on, or null at the end. False if the walk has ended early. */
-  private boolean walk(byte[] start, Function<byte[], byte @Nullable []> step, BooleanSupplier goesOn) {
+  private boolean walk(
+      byte[] start, Function<byte[], byte @Nullable []> step, BooleanSupplier goesOn) {
     byte[][] next = {start};
     while (writing(() -> (next[0] = step.apply(next[0])) != null)) {
       if (!goesOn.getAsBoolean()) {

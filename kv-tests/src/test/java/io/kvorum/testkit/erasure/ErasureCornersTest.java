@@ -63,7 +63,8 @@ class ErasureCornersTest {
 
   @Test
   void anEarlierCallDoesNotShortenTheRetentionOfANewGroup() {
-    try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.retention(Duration.ofDays(90)))) {
+    try (ThrowawayGroup group =
+        ThrowawayGroup.start(1, node -> node.retention(Duration.ofDays(90)))) {
       KvNode node = group.node();
       var _ = node.cluster().erase(PATIENCE);
       node.groups().add("new", group.cluster().group());
@@ -76,7 +77,10 @@ class ErasureCornersTest {
       group.clock().advance(Duration.ofDays(31));
 
       // A call would have raised the watermark after ten seconds.
-      await().during(Duration.ofSeconds(15)).atMost(PATIENCE).until(() -> kv.get(KEY, past) != null);
+      await()
+          .during(Duration.ofSeconds(15))
+          .atMost(PATIENCE)
+          .until(() -> kv.get(KEY, past) != null);
     }
   }
 
@@ -84,23 +88,32 @@ class ErasureCornersTest {
   void aLeaderThatIsCutOffErasesAfterItsLogWasShortened(@TempDir Path folder) {
     RelayedHosts hosts = RelayedHosts.create(folder, 3);
     String program = ErasureTest.Program.class.getName();
-    try (ProcessCluster cluster = ProcessCluster.start(folder, hosts, 3, program, List.of("election=1500-2500"))) {
+    try (ProcessCluster cluster =
+        ProcessCluster.start(folder, hosts, 3, program, List.of("election=1500-2500"))) {
       cluster.awaitEveryLog();
       String old = cluster.awaitLeader();
       List<Mutation> write = List.of(Mutation.put(KEY, KEY));
       var _ = cluster.kv(old, PATIENCE).write(write);
       Instant called = Instant.now().minusMillis(1);
       var _ = cluster.process(old).ask("WISH", PATIENCE);
-      await().pollInterval(Duration.ofMillis(10)).atMost(PATIENCE).until(() ->
-          cluster.ids().stream().anyMatch(id -> cluster.process(id).ask("WORKS", PATIENCE).equals("true")));
+      await()
+          .pollInterval(Duration.ofMillis(10))
+          .atMost(PATIENCE)
+          .until(() ->
+              cluster.ids().stream()
+                  .anyMatch(id -> cluster.process(id).ask("WORKS", PATIENCE).equals("true")));
 
       // As nobody answers, the leader begins with its own files, behind an entry that is lost.
       hosts.isolate(old);
-      assertThatThrownBy(() -> cluster.kv(old, Duration.ofSeconds(6)).write(write)).isInstanceOf(KvException.class);
+      assertThatThrownBy(() -> cluster.kv(old, Duration.ofSeconds(6)).write(write))
+          .isInstanceOf(KvException.class);
       String next = cluster.awaitLeaderAmong(cluster.others(old));
       hosts.heal();
 
-      await().atMost(PATIENCE).until(() -> Instant.parse(cluster.process(next).ask("ERASED", PATIENCE)).isAfter(called));
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () -> Instant.parse(cluster.process(next).ask("ERASED", PATIENCE)).isAfter(called));
     }
   }
 
@@ -141,7 +154,8 @@ class ErasureCornersTest {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
       ReplicatedKv kv = group.kv().withTimeout(PATIENCE);
       for (int i = 0; i < 64; i++) {
-        kv.putStream(bytes("large/" + Marks.gone("key", i)), new ByteArrayInputStream(new byte[5 << 18]));
+        kv.putStream(
+            bytes("large/" + Marks.gone("key", i)), new ByteArrayInputStream(new byte[5 << 18]));
       }
       kv.deletePrefix(bytes("large/"));
 
@@ -154,7 +168,8 @@ class ErasureCornersTest {
   /** Begins an erasure, which then gives running transactions ten seconds. */
   private static Instant wish(KvNode node) {
     Instant called = Instant.now().minusMillis(1);
-    assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(3))).hasMessageContaining("goes on");
+    assertThatThrownBy(() -> node.cluster().erase(Duration.ofSeconds(3)))
+        .hasMessageContaining("goes on");
     return called;
   }
 
