@@ -132,6 +132,25 @@ class ErasureCornersTest {
     }
   }
 
+  /* The directory is that of a restored node, which stopped just after its store was rewritten. */
+  @Test
+  void aMemberThatWasCatchingUpGoesOnAfterARestart() throws IOException {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {
+      group.kv().put(KEY, KEY);
+      var _ = group.node().cluster().erase(PATIENCE);
+      Path directory = group.cluster().directory("n1");
+      group.cluster().stop("n1");
+      Path unfinished = Files.createFile(directory.resolve("ERASING"));
+      Path outdated = Files.createDirectory(directory.resolve("outdated"));
+      Files.setLastModifiedTime(outdated, FileTime.from(Instant.EPOCH));
+
+      group.cluster().restart("n1");
+
+      await().atMost(PATIENCE).until(() -> Files.notExists(unfinished));
+      assertThat(outdated).doesNotExist();
+    }
+  }
+
   @Test
   void aCallSparesWhatIsSetAsideAfterIt() throws IOException {
     try (ThrowawayGroup group = ThrowawayGroup.start(1, _ -> {})) {

@@ -12,6 +12,7 @@ import io.kvorum.fsm.interpret.OwnerRecords;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.Erase.Stage;
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.owners.OwnerSweep;
 import io.kvorum.raft.internal.group.disk.FileMaintenance;
 import io.kvorum.raft.internal.group.maintenance.Maintenance;
@@ -28,8 +29,10 @@ import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.runtime.Worker;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,11 +83,8 @@ public final class GroupErasure implements AutoCloseable {
 
   private volatile String waitsFor = "";
 
-  /** A mark that the log has as done, and this replica's store had not, as after a restore. */
-  private volatile long missedTs;
-
   // Confined to the worker.
-  private boolean hasSweptOwners;
+  private @Nullable Set<TransactionId> prepared; // since a mark has become due; null: none is
   private boolean hasKeptClean;
   private int turn;
 
@@ -139,7 +139,7 @@ public final class GroupErasure implements AutoCloseable {
       return Optional.empty();
     }
     Erasures.Mark done = now.erasures().done();
-    boolean hasMissed = own.storeTs() < done.ts() || own.doneTs() < missedTs;
+    boolean hasMissed = own.storeTs() < done.ts() || own.isCatchingUp();
     ErasureProto.Builder status =
         ErasureProto.newBuilder()
             .setErasedTs(Math.max(now.foundedTs(), hasMissed ? 0 : done.ts()))
@@ -178,7 +178,7 @@ public final class GroupErasure implements AutoCloseable {
   private void poll() {
     Known now = known;
     if (replica.state().applied().applied().index() != (now == null ? -1 : now.index())
-        || own.doneTs() < missedTs
+        || own.isCatchingUp()
         || (now != null && server.isReadyLeader() && hasWork(now))) {
       worker.start();
     }
@@ -210,12 +210,9 @@ public final class GroupErasure implements AutoCloseable {
         own.keepIfClean();
         hasKeptClean = true;
       }
-      if (own.storeTs() < now.erasures().done().ts()) {
-        missedTs = now.erasures().done().ts();
-      }
-      own.start(missedTs);
+      own.catchUp(now.erasures().done().ts());
       waitsFor = server.isReadyLeader() && hasWork(now) ? lead(now) : "";
-    } catch (KvException | IllegalStateException e) { // the next poll tries again
+    } catch (IOException | KvException | IllegalStateException e) { // the next poll tries again
       waitsFor = "another attempt after: " + e.getMessage();
     }
   }
@@ -251,17 +248,7 @@ public final class GroupErasure implements AutoCloseable {
   private String lead(Known now) {
     List<String> waits = new ArrayList<>();
     if (isMarkDue(now, 0)) {
-      if (!hasSweptOwners) {
-        sweepOwners();
-        hasSweptOwners = true;
-      }
-      if (!Erasures.hasCopies(StateReads.held(store).holdings().orElse(null))) {
-        propose(new Request.Erase(Stage.MARK, wishFor(now)));
-      }
-      hasSweptOwners = Erasures.of(store).newest().equals(now.erasures().newest());
-      if (hasSweptOwners) {
-        waits.add("a move of keys");
-      }
+      mark(now).ifPresent(waits::add);
     }
     Erasures erasures = Erasures.of(store);
     raiseWatermark(erasures, waits);
@@ -271,6 +258,27 @@ public final class GroupErasure implements AutoCloseable {
       eraseMembers(Math.max(erasures.marks().get(1).ts(), wished <= watermark ? wished : 0), waits);
     }
     return String.join("; ", waits);
+  }
+
+  /* Returns what the mark waits for. A prepared part may belong to an acknowledged delete. */
+  private Optional<String> mark(Known now) {
+    Set<TransactionId> open = prepared;
+    if (open == null) {
+      sweepOwners();
+      open = new HashSet<>(StateReads.prepared(store));
+      prepared = open;
+    }
+    open.retainAll(StateReads.prepared(store));
+    if (!open.isEmpty()) {
+      return Optional.of("a transaction over several groups");
+    } else if (!Erasures.hasCopies(StateReads.held(store).holdings().orElse(null))) {
+      propose(new Request.Erase(Stage.MARK, wishFor(now)));
+    }
+    if (Erasures.of(store).newest().equals(now.erasures().newest())) {
+      return Optional.of("a move of keys");
+    }
+    prepared = null;
+    return Optional.empty();
   }
 
   private void sweepOwners() {

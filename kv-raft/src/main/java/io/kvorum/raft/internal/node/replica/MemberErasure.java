@@ -49,6 +49,12 @@ final class MemberErasure implements AutoCloseable {
   private final @Nullable StoreFiles files;
 
   private final @Nullable FileMaintenance compactions;
+
+  /** Exists while it catches up: the store notes an erasure before the other files have it. */
+  private final Path unfinished;
+
+  private volatile boolean isCatchingUp;
+  private volatile long parts; // of copies, received before the last checkpoint
   private volatile long goalTs;
   private volatile long doneTs;
   private volatile boolean isWorking;
@@ -60,7 +66,6 @@ final class MemberErasure implements AutoCloseable {
   private long logEnd;
   private @Nullable StoreErasure ofStore;
   private long cleanIndex; // checkpoints from here on are of erased files; 0: none is
-  private long parts;
   private long stepNanos;
 
   MemberErasure(Replica replica, Maintenance maintenance, @Nullable FileMaintenance compactions) {
@@ -68,6 +73,8 @@ final class MemberErasure implements AutoCloseable {
     this.context = replica.context();
     this.maintenance = maintenance;
     this.compactions = compactions;
+    this.unfinished = context.directory().root().resolve("ERASING");
+    this.isCatchingUp = Files.exists(unfinished);
     this.checkpointer = replica.state().machine().checkpointer();
     this.files =
         replica.state().store() instanceof RocksMvccStore rocks ? StoreFiles.of(rocks) : null;
@@ -81,7 +88,25 @@ final class MemberErasure implements AutoCloseable {
 
   /** How far all files are erased, as far as this start knows. */
   long doneTs() {
-    return Math.min(doneTs, storeTs());
+    return parts == checkpointer.receivedParts() ? Math.min(doneTs, storeTs()) : 0;
+  }
+
+  boolean isCatchingUp() {
+    return isCatchingUp;
+  }
+
+  /** Reaches a mark that the log has as done, if the store came without it, as by a restore. */
+  void catchUp(long markTs) throws IOException {
+    if (!isCatchingUp && storeTs() < markTs) {
+      DurableFiles.replace(unfinished, new byte[0]);
+      isCatchingUp = true;
+    }
+    if (isCatchingUp && doneTs() >= markTs) {
+      DurableFiles.deleteTree(unfinished);
+      isCatchingUp = false;
+    } else if (isCatchingUp) {
+      start(markTs);
+    }
   }
 
   boolean isWorking() {
@@ -122,6 +147,7 @@ final class MemberErasure implements AutoCloseable {
   }
 
   private Optional<String> attempt() throws IOException {
+    doneTs = 0;
     var store = replica.state().store();
     Erasures erasures = Erasures.of(store);
     if (ts < goalTs || (ofStore != null && !ofStore.isCurrent())) {
