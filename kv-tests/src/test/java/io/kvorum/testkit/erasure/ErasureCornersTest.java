@@ -144,7 +144,7 @@ class ErasureCornersTest {
       Path outdated = Files.createDirectory(directory.resolve("outdated"));
       Files.setLastModifiedTime(outdated, FileTime.from(Instant.EPOCH));
 
-      group.cluster().restart("n1");
+      group.cluster().start("n1");
 
       await().atMost(PATIENCE).until(() -> Files.notExists(unfinished));
       assertThat(outdated).doesNotExist();
