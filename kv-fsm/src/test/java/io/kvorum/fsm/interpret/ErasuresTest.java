@@ -4,9 +4,7 @@ package io.kvorum.fsm.interpret;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.RaftBatch;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.Command;
@@ -26,22 +24,23 @@ final class ErasuresTest {
   private static final byte[] KEY = {1};
 
   @TempDir Path dir;
-  private long index;
+  private final SingleEntries log = new SingleEntries();
 
   @ParameterizedTest
   @EnumSource
   void anOutcomeBeforeTheMarkKeepsOnlyItsVerdict(StoreKind kind) {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      long session = commit(store, new Request.OpenSession(60_000));
-      var _ = commit(store, new Request.Write(List.of(Mutation.put(KEY, KEY))));
+      long session = log.commit(store, new Request.OpenSession(60_000));
+      var _ = log.commit(store, new Request.Write(List.of(Mutation.put(KEY, KEY))));
       Request refused = new Request.Write(List.of(), List.of(Update.putIfAbsent(KEY, KEY)));
-      Outcome.Unmet before = (Outcome.Unmet) apply(store, new Request.Once(session, 1, 0, refused));
-      long mark = commit(store, new Request.Erase(Stage.MARK, 0));
-      Outcome after = apply(store, new Request.Once(session, 2, 0, refused));
+      Outcome.Unmet before =
+          (Outcome.Unmet) log.apply(store, new Request.Once(session, 1, 0, refused));
+      long mark = log.commit(store, new Request.Erase(Stage.MARK, 0));
+      Outcome after = log.apply(store, new Request.Once(session, 2, 0, refused));
 
-      apply(store, new Request.Watermark(mark - 1));
+      log.apply(store, new Request.Watermark(mark - 1));
       assertThat(stored(store, session, 1)).isEqualTo(before);
-      apply(store, new Request.Watermark(mark));
+      log.apply(store, new Request.Watermark(mark));
 
       assertThat(before.found()).isEqualTo(KEY);
       assertThat(stored(store, session, 1))
@@ -54,17 +53,17 @@ final class ErasuresTest {
   @EnumSource
   void aMarkIsDoneOnlyBelowTheWatermark(StoreKind kind) {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      long first = commit(store, new Request.Erase(Stage.MARK, 0));
-      long wish = commit(store, new Request.Erase(Stage.WISH, 0));
-      long second = commit(store, new Request.Erase(Stage.MARK, wish));
+      long first = log.commit(store, new Request.Erase(Stage.MARK, 0));
+      long wish = log.commit(store, new Request.Erase(Stage.WISH, 0));
+      long second = log.commit(store, new Request.Erase(Stage.MARK, wish));
       assertThat(Erasures.of(store).wished().ts()).isEqualTo(second);
 
-      apply(store, new Request.Watermark(second - 1));
-      apply(store, new Request.Erase(Stage.DONE, second));
+      log.apply(store, new Request.Watermark(second - 1));
+      log.apply(store, new Request.Erase(Stage.DONE, second));
       assertThat(Erasures.of(store).done().ts()).isEqualTo(first);
 
-      apply(store, new Request.Watermark(second));
-      apply(store, new Request.Erase(Stage.DONE, second));
+      log.apply(store, new Request.Watermark(second));
+      log.apply(store, new Request.Erase(Stage.DONE, second));
       assertThat(Erasures.of(store))
           .isEqualTo(new Erasures(wish, List.of(new Erasures.Mark(second, 3, wish))));
     }
@@ -82,19 +81,5 @@ final class ErasuresTest {
   private static Outcome stored(CheckpointableStore store, long session, long sequence) {
     Outcome outcome = Objects.requireNonNull(StateReads.outcomeOf(store, session, sequence));
     return ((Outcome.Duplicate) outcome).earlier();
-  }
-
-  private long commit(CheckpointableStore store, Request request) {
-    return ((Outcome.Committed) apply(store, request)).commitTs();
-  }
-
-  private Outcome apply(CheckpointableStore store, Request request) {
-    try (RaftBatch batch = store.openRaftBatch()) {
-      LogPosition position = new LogPosition(1, ++index);
-      List<Outcome> outcomes =
-          new Interpreter(batch).interpret(position, new Command(1L << 40, List.of(request)));
-      batch.commit(position);
-      return outcomes.getFirst();
-    }
   }
 }

@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.StoreKind;
-import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import java.nio.ByteBuffer;
@@ -25,7 +22,7 @@ final class LargeSweepTest {
   private static final int VALUES = 3 * LargeSweep.SLICE - 5;
 
   @TempDir Path dir;
-  private long index;
+  private final SingleEntries log = new SingleEntries();
 
   @ParameterizedTest
   @EnumSource
@@ -36,25 +33,25 @@ final class LargeSweepTest {
       }
       assertThat(StateReads.isSweepDue(store)).as("no watermark was raised").isFalse();
       for (int i = 0; i < VALUES; i += 2) {
-        apply(store, new Request.Write(List.of(Mutation.delete(key(i)))));
+        log.apply(store, new Request.Write(List.of(Mutation.delete(key(i)))));
       }
       long watermark = store.lastCommitTs();
       writeLarge(store, key(0)); // above the watermark: not of this walk
 
-      apply(store, new Request.Watermark(watermark));
+      log.apply(store, new Request.Watermark(watermark));
       assertThat(uploads(store)).isEqualTo(VALUES + 1 - LargeSweep.SLICE / 2);
       assertThat(StateReads.isSweepDue(store)).isTrue();
       store.compact(watermark, Cancellation.NEVER); // makes no difference
       int entries = 1;
       for (; StateReads.isSweepDue(store); entries++) {
-        apply(store, new Request.Watermark(watermark));
+        log.apply(store, new Request.Watermark(watermark));
       }
 
       assertThat(entries).isEqualTo(3);
       assertThat(uploads(store)).isEqualTo(VALUES / 2 + 1);
       UploadInvariants.check(store, 0);
       byte[] before = store.getRecord(RecordKeys.sweep());
-      apply(store, new Request.Watermark(watermark));
+      log.apply(store, new Request.Watermark(watermark));
       assertThat(store.getRecord(RecordKeys.sweep())).isEqualTo(before);
     }
   }
@@ -69,13 +66,13 @@ final class LargeSweepTest {
       for (int i = 0; i < VALUES; i++) {
         writeLarge(store, key(i));
       }
-      apply(store, new Request.Watermark(store.lastCommitTs()));
-      apply(store, new Request.DeletePrefix(new byte[0], null));
+      log.apply(store, new Request.Watermark(store.lastCommitTs()));
+      log.apply(store, new Request.DeletePrefix(new byte[0], null));
       long deleted = store.lastCommitTs();
-      apply(store, new Request.Watermark(deleted));
+      log.apply(store, new Request.Watermark(deleted));
       for (int entries = 0; StateReads.isSweepDue(store); entries++) {
         assertThat(entries).isLessThan(10);
-        apply(store, new Request.Watermark(deleted));
+        log.apply(store, new Request.Watermark(deleted));
       }
       assertThat(uploads(store)).isZero();
     }
@@ -85,8 +82,8 @@ final class LargeSweepTest {
   @EnumSource
   void aStoreWithoutLargeValuesKeepsNothingOfIt(StoreKind kind) {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      apply(store, new Request.Write(List.of(Mutation.put(key(1), key(1)))));
-      apply(store, new Request.Watermark(store.lastCommitTs()));
+      log.apply(store, new Request.Write(List.of(Mutation.put(key(1), key(1)))));
+      log.apply(store, new Request.Watermark(store.lastCommitTs()));
       assertThat(StateReads.isSweepDue(store)).isFalse();
       assertThat(store.getRecord(RecordKeys.sweep())).isNull();
     }
@@ -99,19 +96,20 @@ final class LargeSweepTest {
     Request begin = new Request.Upload(0, 0, List.of(new byte[1]), 5_000);
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
       for (int i = 0; i < InterpreterLimits.UPLOADS; i++) {
-        assertThat(apply(store, begin)).isInstanceOf(Outcome.Committed.class);
+        assertThat(log.apply(store, begin)).isInstanceOf(Outcome.Committed.class);
       }
-      assertThat(apply(store, begin)).isEqualTo(new Outcome.UploadsOpen(InterpreterLimits.UPLOADS));
+      assertThat(log.apply(store, begin))
+          .isEqualTo(new Outcome.UploadsOpen(InterpreterLimits.UPLOADS));
       long first = store.lastCommitTs() - InterpreterLimits.UPLOADS + 1;
-      assertThat(apply(store, new Request.AbortUpload(first)))
+      assertThat(log.apply(store, new Request.AbortUpload(first)))
           .isInstanceOf(Outcome.Committed.class);
-      assertThat(apply(store, begin)).isInstanceOf(Outcome.Committed.class);
+      assertThat(log.apply(store, begin)).isInstanceOf(Outcome.Committed.class);
       assertThat(uploads(store)).isEqualTo(InterpreterLimits.UPLOADS);
 
       int entries = 0;
       for (; StateReads.nextDue(store) != Long.MAX_VALUE; entries++) {
         assertThat(entries).isLessThan(InterpreterLimits.UPLOADS);
-        apply(store, new Request.Clock(LogTime.after(store.lastCommitTs(), 6_000)));
+        log.apply(store, new Request.Clock(LogTime.after(store.lastCommitTs(), 6_000)));
       }
       assertThat(entries).as("in small parts").isGreaterThan(InterpreterLimits.UPLOADS / 20);
       assertThat(uploads(store)).isZero();
@@ -130,22 +128,12 @@ final class LargeSweepTest {
 
   private void writeLarge(CheckpointableStore store, byte[] key) {
     long upload =
-        ((Outcome.Committed) apply(store, new Request.Upload(0, 0, List.of(key), 5_000)))
+        ((Outcome.Committed) log.apply(store, new Request.Upload(0, 0, List.of(key), 5_000)))
             .commitTs();
     Outcome finished =
-        apply(
+        log.apply(
             store,
             new Request.FinishUpload(upload, key, 1, key.length, UploadChecksum.next(0, key), 0));
     assertThat(finished).isInstanceOf(Outcome.Committed.class);
-  }
-
-  private Outcome apply(CheckpointableStore store, Request request) {
-    try (RaftBatch batch = store.openRaftBatch()) {
-      LogPosition position = new LogPosition(1, ++index);
-      List<Outcome> outcomes =
-          new Interpreter(batch).interpret(position, new Command(1L << 40, List.of(request)));
-      batch.commit(position);
-      return outcomes.get(0);
-    }
   }
 }
