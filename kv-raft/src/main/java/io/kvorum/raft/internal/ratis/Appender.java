@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -536,26 +535,14 @@ final class Appender extends LogAppenderBase implements Followers.Follower, Repl
   public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
       String id, SnapshotInfo checkpoint) {
     Iterable<InstallSnapshotRequestProto> all = super.newInstallSnapshotRequests(id, checkpoint);
-    return () ->
-        new Iterator<>() {
-          private final Iterator<InstallSnapshotRequestProto> parts = all.iterator();
+    return () -> CheckpointCopy.mapped(all.iterator(), this::stamped);
+  }
 
-          @Override
-          public boolean hasNext() {
-            return parts.hasNext();
-          }
-
-          @Override
-          public InstallSnapshotRequestProto next() {
-            InstallSnapshotRequestProto part = parts.next();
-            if (!isRunning()) { // Ratis has put the newest term into it
-              throw new IllegalStateException("this replica is no longer the leader");
-            }
-            return part.toBuilder()
-                .setServerRequest(services().stamp(part.getServerRequest()))
-                .build();
-          }
-        };
+  private InstallSnapshotRequestProto stamped(InstallSnapshotRequestProto part) {
+    if (!isRunning()) { // Ratis has put the newest term into it
+      throw new IllegalStateException("this replica is no longer the leader");
+    }
+    return part.toBuilder().setServerRequest(services().stamp(part.getServerRequest())).build();
   }
 
   // ---- for the replication -------------------------------------------------------------------

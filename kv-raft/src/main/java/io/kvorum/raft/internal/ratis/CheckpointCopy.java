@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -45,6 +46,22 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
   /** These parts; one that ends a damaged file throws instead. */
   static Iterator<InstallSnapshotRequestProto> verified(
       Iterator<InstallSnapshotRequestProto> parts, SentFiles sent) {
+    return mapped(
+        parts,
+        part -> {
+          try {
+            for (FileChunkProto chunk : part.getSnapshotChunk().getFileChunksList()) {
+              sent.verify(chunk.getData().asReadOnlyByteBuffer(), chunk.getDone());
+            }
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          return part;
+        });
+  }
+
+  /** Changes each part only when it is taken. A stream's iterator would do that in hasNext. */
+  static <T> Iterator<T> mapped(Iterator<T> parts, UnaryOperator<T> change) {
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
@@ -52,16 +69,8 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
       }
 
       @Override
-      public InstallSnapshotRequestProto next() {
-        InstallSnapshotRequestProto part = parts.next();
-        try {
-          for (FileChunkProto chunk : part.getSnapshotChunk().getFileChunksList()) {
-            sent.verify(chunk.getData().asReadOnlyByteBuffer(), chunk.getDone());
-          }
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
-        }
-        return part;
+      public T next() {
+        return change.apply(parts.next());
       }
     };
   }
