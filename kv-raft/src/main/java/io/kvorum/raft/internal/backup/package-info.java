@@ -39,7 +39,7 @@
  *
  * <pre>
  *   BACKUP   := "kvorum-backup 1\n" "commit " timestamp "\n" "history " history "\n"
- *               "parts " count "\n" [ "erased " timestamp "\n" ]
+ *               [ "erased " timestamp "\n" ] "parts " count "\n"
  *               { "lost-part " sha256 "\n" } { "lost-key " hex "\n" }
  *   END      := "kvorum-end 1\n" { run "\n" } checksum "\n"
  *   OWNER    := "kvorum-owner 1\n" { uuid " " timestamp "\n" } checksum "\n"
