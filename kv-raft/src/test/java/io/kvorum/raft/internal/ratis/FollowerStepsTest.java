@@ -161,6 +161,8 @@ final class FollowerStepsTest {
         settings, TimeDuration.valueOf(40, TimeUnit.MILLISECONDS));
     start(/* knowsLeader= */ false); // so the first election has the long timeout of a start
     var _ = winAndPause();
+    // Ratis starts a follower's timer before it ends that timeout, so the timer may still take it.
+    PlainRatis.firstElectionAfter(settings, TimeDuration.valueOf(20, TimeUnit.MILLISECONDS));
     assertThat(vote(info.getCurrentTerm() + 1)).isTrue();
 
     group.voter().holdElectionTimer(false);
