@@ -40,6 +40,7 @@
     <module>kv-client</module>
     <module>kv-metrics</module>
     <module>kv-testkit</module>
+    <module>kv-faults</module>
     <module>kv-s3</module>
     <module>kv-spring-boot-starter</module>
     <module>kv-cli</module>
@@ -155,6 +156,7 @@
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-metrics</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.kvorum</groupId><artifactId>kv-faults</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
@@ -590,6 +592,7 @@
                 <configuration>
                   <overview>${project.basedir}/docs/javadoc/overview.html</overview>
                   <excludePackageNames>${javadoc.internal}:io.kvorum.fsm</excludePackageNames>
+                  <skippedModules>kv-faults</skippedModules>
                   <legacyMode>true</legacyMode> <!-- the jars of Ratis cannot be modules -->
                 </configuration>
               </execution>

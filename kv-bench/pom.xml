@@ -28,6 +28,7 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-faults</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-cli</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

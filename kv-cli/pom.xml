@@ -23,6 +23,7 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-store</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-faults</artifactId></dependency>
     <!-- About 9 MB. A restore from a bucket must not wait for a second download. -->
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

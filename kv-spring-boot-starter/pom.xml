@@ -53,6 +53,7 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId><optional>true</optional></dependency>
     <!-- The compiler looks for the annotations of the actuator's classes. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-faults</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId><scope>test</scope></dependency>

@@ -12,7 +12,7 @@
 
   <artifactId>kv-testkit</artifactId>
   <name>Kvorum testkit</name>
-  <description>Local clusters, power loss and seeds, for our tests and for the tests of our users.</description>
+  <description>Test nodes, a movable clock and a contract for wrappers, for the tests of programs that use Kvorum.</description>
 
   <dependencies>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-api</artifactId></dependency>

@@ -28,6 +28,7 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-records</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId></dependency>
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-faults</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

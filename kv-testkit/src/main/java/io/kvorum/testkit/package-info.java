@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Test support for programs that embed Kvorum. Start with {@link KvorumTest}, or without JUnit with
- * {@link ThrowawayGroup}. The subpackages inject faults and check recorded histories.
+ * {@link ThrowawayGroup}.
  */
 @NullMarked
 package io.kvorum.testkit;

@@ -28,19 +28,20 @@ final class JavadocExamples {
   private static final Path STORE = Path.of("../kv-store/src/main/java/io/kvorum/store");
   private static final Path RECORDS = Path.of("../kv-records/src/main/java/io/kvorum/records");
 
-  /** Where the types are that users name. What lies deeper in kv-raft is its own. */
+  /** Where the types are that users or our tests name. What lies deeper in kv-raft is its own. */
   private static final Map<Path, Integer> DEPTHS =
-      Map.of(
-          Path.of("../kv-api/src/main/java"), Integer.MAX_VALUE,
-          Path.of("../kv-raft/src/main/java/io/kvorum/raft"), 1,
-          RECORDS.resolve("Table.java"), 0,
-          RECORDS.resolve("WorkQueue.java"), 0,
-          RECORDS.resolve("Job.java"), 0,
-          RECORDS.resolve("Migration.java"), 0,
-          STORE.resolve("rocks/RocksMvccStore.java"), 0,
-          STORE.resolve("memory/InMemoryMvccStore.java"), 0,
-          STORE.resolve("check/StoreCheck.java"), 0,
-          Path.of("../kv-testkit/src/main/java"), Integer.MAX_VALUE);
+      Map.ofEntries(
+          Map.entry(Path.of("../kv-api/src/main/java"), Integer.MAX_VALUE),
+          Map.entry(Path.of("../kv-raft/src/main/java/io/kvorum/raft"), 1),
+          Map.entry(RECORDS.resolve("Table.java"), 0),
+          Map.entry(RECORDS.resolve("WorkQueue.java"), 0),
+          Map.entry(RECORDS.resolve("Job.java"), 0),
+          Map.entry(RECORDS.resolve("Migration.java"), 0),
+          Map.entry(STORE.resolve("rocks/RocksMvccStore.java"), 0),
+          Map.entry(STORE.resolve("memory/InMemoryMvccStore.java"), 0),
+          Map.entry(STORE.resolve("check/StoreCheck.java"), 0),
+          Map.entry(Path.of("../kv-testkit/src/main/java"), Integer.MAX_VALUE),
+          Map.entry(Path.of("../kv-faults/src/main/java"), Integer.MAX_VALUE));
 
   private static final int FLAGS = Pattern.MULTILINE | Pattern.DOTALL;
   private static final Pattern TYPE =

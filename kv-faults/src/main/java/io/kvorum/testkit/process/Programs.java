@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds and runs the machine's programs, such as a compiler or {@code openssl}. Public only for the
- * test kit's other packages and the benchmarks.
+ * module's other packages and the benchmarks.
  *
  * @hidden
  */
