@@ -83,7 +83,7 @@ class StoreModelProperties {
         new StoreSubject.Disk() {
           @Override
           public CheckpointableStore open() {
-            return StepwiseStores.openWithSmallBlocks(dir.resolve("store"), options);
+            return StepwiseStores.openWithCachesOf(seed, dir.resolve("store"), options);
           }
 
           @Override

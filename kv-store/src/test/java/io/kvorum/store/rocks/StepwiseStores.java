@@ -14,9 +14,15 @@ public final class StepwiseStores {
     return open(dir, options, keysPerStep, CacheLimits.USUAL);
   }
 
-  /** Its counts and range checks remember blocks of two keys. */
-  public static RocksMvccStore openWithSmallBlocks(Path dir, StoreOptions options) {
-    return open(dir, options, 1, CacheLimits.USUAL.counting(RangeCounts.MAX_BYTES, 2));
+  /** By the seed, its caches are off, tiny or as usual. It remembers blocks of two keys. */
+  public static RocksMvccStore openWithCachesOf(long seed, Path dir, StoreOptions options) {
+    CacheLimits limits =
+        switch (Math.floorMod(seed, 4)) {
+          case 0 -> CacheLimitsTest.OFF;
+          case 1 -> CacheLimitsTest.TINY;
+          default -> CacheLimits.USUAL.counting(RangeCounts.MAX_BYTES, 2);
+        };
+    return open(dir, options, 1, limits);
   }
 
   static RocksMvccStore open(Path dir, StoreOptions options, int keysPerStep, CacheLimits limits) {
