@@ -12,7 +12,9 @@ import io.kvorum.raft.KvorumClient;
 import io.kvorum.s3.S3Server;
 import io.kvorum.testkit.powerloss.SlowDiskHosts;
 import io.kvorum.testkit.process.Hosts;
+import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.ReplicaProcess;
+import io.kvorum.testkit.process.ReplicaProgram;
 import io.kvorum.testkit.process.ReplicaSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,6 +95,35 @@ final class IncidentsTest {
       Duration age = Duration.parse(node("n3").ask("AGE", PATIENCE));
       assertThat(asked.minus(age)).as("the age goes on after a restart").isBefore(killed);
     }
+  }
+
+  @Test
+  void statusNamesTheGainOfTheOtherSyncModesAsNoProblem() throws Exception {
+    SlowDiskHosts.unavailable().ifPresent(Assumptions::abort);
+    SlowDiskHosts hosts = SlowDiskHosts.create(root, Hosts.loopback(2));
+    try (ProcessCluster cluster =
+        ProcessCluster.start(root, hosts, 2, ReplicaProgram.class.getName(), List.of())) {
+      addresses.putAll(hosts.addresses());
+      String _ = cluster.awaitLeader();
+      addresses.keySet().forEach(id -> hosts.slow(id, 30));
+      try (KvorumClient client =
+          KvorumClient.builder().seeds(seeds()).requestTimeout(PATIENCE).start()) {
+        for (String address : addresses.values()) {
+          await().atMost(PATIENCE).untilAsserted(() -> assertAdvice(client.kv(), address));
+        }
+      }
+    }
+  }
+
+  private static void assertAdvice(ReplicatedKv kv, String address) {
+    for (int i = 0; i < 10; i++) {
+      put(kv, "one", 1);
+    }
+    Run status = Run.of("status", "--at", address);
+    assertThat(status.code()).isZero();
+    assertThat(status.out())
+        .containsPattern(
+            "^problems: none\\Radvice: A write takes .* ms on n\\d, .* nosync and nowal");
   }
 
   private void slowDiskAtTheLeader(ReplicatedKv kv, SlowDiskHosts hosts) {

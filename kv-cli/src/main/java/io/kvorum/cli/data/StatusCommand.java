@@ -7,6 +7,7 @@ import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.tools.AdminClient;
+import io.kvorum.raft.internal.tools.Problems;
 import io.kvorum.raft.observe.Diagnosis;
 import io.kvorum.records.internal.tools.Findings;
 import io.kvorum.records.internal.tools.Schemas;
@@ -84,7 +85,8 @@ public final class StatusCommand implements Callable<Integer> {
   /* Adds the lines of the problems, and further facts to the status. */
   private void diagnose(AdminClient member, Map<String, String> status, Map<String, String> lines) {
     try {
-      Diagnosis found = member.diagnose();
+      Problems answer = member.problems();
+      Diagnosis found = answer.diagnosis();
       status.putAll(found.facts());
       List<String> problems = new ArrayList<>(found.problems());
       String examined = examineRecords(status, problems);
@@ -95,7 +97,7 @@ public final class StatusCommand implements Callable<Integer> {
       for (int i = 0; i < problems.size(); i++) {
         lines.put("problem." + (i + 1), problems.get(i));
       }
-
+      answer.advice().ifPresent(text -> lines.put("advice", text));
     } catch (KvException e) {
       lines.put("problems", "unknown: " + e.getMessage());
     }

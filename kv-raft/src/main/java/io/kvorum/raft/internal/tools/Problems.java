@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.tools;
 import io.kvorum.raft.internal.cluster.admin.RankedDiagnosis;
 import io.kvorum.raft.internal.cluster.diagnosis.Topic;
 import io.kvorum.raft.observe.Diagnosis;
+import java.util.Optional;
 
 /** A diagnosis that also tells how grave each problem is, and what it is about. */
 public final class Problems {
@@ -24,6 +25,11 @@ public final class Problems {
 
   public Diagnosis diagnosis() {
     return ranked.diagnosis();
+  }
+
+  /** How the cluster could be faster. That is no problem. */
+  public Optional<String> advice() {
+    return ranked.advice();
   }
 
   /** Whether calls fail, or data is in danger. */

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -37,7 +38,7 @@ public final class ClusterDiagnosis {
   private static final PeerRequest.Call FINDINGS =
       new PeerRequest.Call(CallProto.newBuilder().setFindings(true).build());
 
-  private record Report(List<Finding> ranked, Map<String, String> facts) {
+  private record Report(List<Finding> ranked, Map<String, String> facts, Optional<String> advice) {
     List<String> problems() {
       return ranked.stream().map(Finding::getText).toList();
     }
@@ -60,17 +61,23 @@ public final class ClusterDiagnosis {
     dispatcher.onCall(
         CallProto.KindCase.FINDINGS,
         threads,
-        call -> ResultProto.newBuilder().setFindings(own.forOthers()));
+        call -> resultWith(own.advice()).setFindings(own.forOthers()));
     dispatcher.onCall(
         CallProto.KindCase.DIAGNOSIS,
         threads,
         call -> {
           Report found = report();
-          return ResultProto.newBuilder()
+          return resultWith(found.advice())
               .addAllProblems(found.problems())
               .setFindings(FindingsProto.newBuilder().addAllFindings(found.ranked()))
               .putAllFacts(found.facts());
         });
+  }
+
+  private static ResultProto.Builder resultWith(Optional<String> advice) {
+    ResultProto.Builder result = ResultProto.newBuilder();
+    advice.ifPresent(result::setText);
+    return result;
   }
 
   /** See {@link io.kvorum.raft.KvCluster#diagnose}. A node that has failed asks no other node. */
@@ -85,7 +92,8 @@ public final class ClusterDiagnosis {
         .lifecycle()
         .failure()
         .map(why -> ViewFindings.stopped(self(), Layout.FIRST, DiskError.reason(why)))
-        .map(stopped -> new Report(List.of(stopped), Map.of("backup_keeper", "unknown")))
+        .map(stopped ->
+            new Report(List.of(stopped), Map.of("backup_keeper", "unknown"), Optional.empty()))
         .orElseGet(run::get);
   }
 
@@ -97,17 +105,24 @@ public final class ClusterDiagnosis {
     ClusterView view = poll.get();
     List<Finding> found = new ArrayList<>(ViewFindings.of(view));
     SortedMap<String, FindingsProto> reports = new TreeMap<>();
+    SortedMap<String, String> advice = new TreeMap<>();
     Set<String> mute = new HashSet<>();
     askOthers(view)
         .forEach((node, asked) -> {
           Response<PeerAnswer.Result> response = Blocking.join(asked);
           response.answer().ifPresent(answer -> reports.put(node, answer.result().getFindings()));
+          response
+              .answer()
+              .map(PeerAnswer.Result::result)
+              .filter(ResultProto::hasText)
+              .ifPresent(result -> advice.put(node, result.getText()));
           if (!response.isAnswered()) {
             mute.add(node);
             found.add(notExamined(node, response));
           }
         });
     reports.put(self(), own.find(mute::contains));
+    own.advice().ifPresent(text -> advice.put(self(), text));
     if (view.groups().get(0).leader() != null) {
       found.addAll(own.sharedLocks());
     }
@@ -121,7 +136,9 @@ public final class ClusterDiagnosis {
     backups.problem().ifPresent(found::add);
     boolean haveAllReported = reports.keySet().containsAll(view.nodes().keySet());
     return new Report(
-        ranked(found), backups.facts(haveAllReported, first.context().scheduler().now()));
+        ranked(found),
+        backups.facts(haveAllReported, first.context().scheduler().now()),
+        advice.values().stream().findFirst());
   }
 
   private Map<String, CompletableFuture<Response<PeerAnswer.Result>>> askOthers(ClusterView view) {

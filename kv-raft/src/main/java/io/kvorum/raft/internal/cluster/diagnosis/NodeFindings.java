@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.FindingsProto.Finding;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;
 import io.kvorum.raft.internal.node.Replicas;
 import io.kvorum.raft.internal.node.replica.Replica;
+import io.kvorum.raft.internal.node.replica.ReplicaState;
 import io.kvorum.raft.internal.node.resources.NodeContext;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
@@ -82,10 +83,7 @@ public final class NodeFindings {
    */
   FindingsProto find(Predicate<String> standsInFor) {
     Deadline deadline = context.scheduler().deadline(TIMEOUT);
-    SortedMap<String, Replica> running = new TreeMap<>(Map.of(Layout.FIRST, replicas.first()));
-    replicas
-        .additional()
-        .forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
+    SortedMap<String, Replica> running = running();
     List<Finding> found = new ArrayList<>();
     failedBlobs().ifPresent(found::add);
     slowDisk(running.values()).ifPresent(found::add);
@@ -108,6 +106,34 @@ public final class NodeFindings {
         .forEach(all::addFindings);
     backups.get().ifPresent(all::setBackups);
     return all.build();
+  }
+
+  private SortedMap<String, Replica> running() {
+    SortedMap<String, Replica> running = new TreeMap<>(Map.of(Layout.FIRST, replicas.first()));
+    replicas
+        .additional()
+        .forEach((name, own) -> own.running().ifPresent(r -> running.put(name, r)));
+    return running;
+  }
+
+  /** How a group that this node leads could write faster. That is no problem. */
+  Optional<String> advice() {
+    return running().entrySet().stream()
+        .filter(each -> each.getValue().server().isElected())
+        .flatMap(each -> advice(each.getKey(), each.getValue().state()).stream())
+        .findFirst();
+  }
+
+  private Optional<String> advice(String group, ReplicaState leader) {
+    try {
+      return SyncModeAdvice.of(
+          context.id() + where(group),
+          leader.store().syncMode(),
+          leader.observation().entries().all(),
+          leader.observation().fsyncs().median());
+    } catch (KvException | IllegalStateException stopped) {
+      return Optional.empty(); // its store has closed or failed meanwhile
+    }
   }
 
   /** The stuck locks of the stores that every node can read, wherever their keys are. */

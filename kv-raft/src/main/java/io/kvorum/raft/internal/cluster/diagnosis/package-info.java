@@ -6,9 +6,11 @@
  * certificate, its backups, and the hot keys and growing prefixes of the groups that it leads. So
  * every node gives the same answer.
  *
- * <p>Nothing here runs in the background, and a write does nothing for it. Only fsyncs, conflicts
- * and turns are counted as they happen, in tables of a fixed size. The rest is read from the store
- * when a person asks, with a bound on the reads.
+ * <p>Nothing here runs in the background, and a write does little for it. Only entries, fsyncs,
+ * conflicts and turns are counted as they happen, in tables of a fixed size. The rest is read from
+ * the store when a person asks, with a bound on the reads.
+ *
+ * <p>Advice is no finding, and travels as the {@code text} of a result.
  *
  * <p>Findings name keys. They need the right to read, and reach no log and no metric.
  *

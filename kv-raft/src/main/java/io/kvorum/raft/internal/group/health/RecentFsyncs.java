@@ -61,8 +61,13 @@ public final class RecentFsyncs {
     }
   }
 
-  /** The median of the last fsyncs within a minute; empty unless it is 100 ms or more. */
+  /** The {@link #median}; empty unless it is 100 ms or more. */
   public Optional<Duration> slowMedian() {
+    return Optional.of(median()).filter(median -> median.toNanos() >= SLOW_NANOS);
+  }
+
+  /** The median of the last fsyncs within a minute; zero if there were few. */
+  public Duration median() {
     synchronized (mutex) {
       long now = ticker.nanos();
       long[] recent =
@@ -71,8 +76,7 @@ public final class RecentFsyncs {
               .mapToLong(slot -> durations[slot])
               .sorted()
               .toArray();
-      long median = recent.length < ENOUGH ? 0 : recent[(recent.length - 1) / 2];
-      return median < SLOW_NANOS ? Optional.empty() : Optional.of(Duration.ofNanos(median));
+      return Duration.ofNanos(recent.length < ENOUGH ? 0 : recent[(recent.length - 1) / 2]);
     }
   }
 }

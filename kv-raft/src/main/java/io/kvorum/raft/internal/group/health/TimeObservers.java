@@ -28,12 +28,21 @@ public final class TimeObservers {
 
   private final ShortLock lock = new ShortLock();
   private final Ticker ticker;
+  private final Consumer<EntryTimes> entries;
 
   private final List<TimeObserver> all = new CopyOnWriteArrayList<>();
   private volatile boolean any;
 
   public TimeObservers(Ticker ticker) {
+    this(ticker, entry -> {});
+  }
+
+  /**
+   * @param entries gets the times of each entry, also while there is no observer
+   */
+  TimeObservers(Ticker ticker, Consumer<EntryTimes> entries) {
     this.ticker = ticker;
+    this.entries = entries;
   }
 
   /** Adds an observer, which is notified of operations that begin from now on. */
@@ -154,6 +163,7 @@ public final class TimeObservers {
 
   /** An entry was applied. */
   public void applied(EntryTimes entry) {
+    entries.accept(entry);
     if (any) {
       tell(observer -> observer.applied(entry));
     }
