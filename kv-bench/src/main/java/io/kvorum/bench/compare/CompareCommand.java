@@ -78,7 +78,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " those before kvorum-client. With only tpcc, tatp and cold workloads, the default"
+              + " those before kvorum-client. With only tpcc, whole, tatp and cold workloads, the default"
               + " is kvorum and postgres, for the last two also local-sync. --earlier adds the twin"
               + " of the first one: earlier-sync for kvorum, earlier-local for local-sync, and"
               + " kvorum-earlier for kvorum-nowal.")
@@ -243,7 +243,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     Set<PeerSystem> systems = new LinkedHashSet<>(wanted);
     if (onlyTables && !isGiven("--systems")) {
       systems = new LinkedHashSet<>(List.of(PeerSystem.KVORUM, PeerSystem.POSTGRES));
-      if (workloads.stream().anyMatch(workload -> !workload.isTpcc())) {
+      if (workloads.stream().anyMatch(workload -> workload.isTatp() || workload.isCold())) {
         systems.add(PeerSystem.LOCAL_SYNC);
       }
     }
@@ -282,6 +282,11 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       }
       if (colocate && systems().contains(PeerSystem.POSTGRES)) {
         run.note("postgres has its terminals placed like those of Kvorum (--colocate)");
+      }
+      if (cases.all().stream().anyMatch(load -> load.workload().isWhole())) {
+        run.note(
+            "a job on a whole table counts its rows, and has the latency of the writers beside it; the keys are "
+                + (options.hasRandomKeys() ? "random" : "rising"));
       }
       if (fixedWarmup > 0) {
         run.warmUp(fixedWarmup);
@@ -345,7 +350,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
                   options.keys()),
               options.threads(),
               options.seed(),
-              system.scale(scale()));
+              system.scale(scale()),
+              options.hasRandomKeys());
       Path log = results.resolve(system + "-" + name + ".log");
       processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
     }

@@ -136,7 +136,8 @@ final class CompareTable {
     if (first.isEmpty() || it.isEmpty() || it.get().perSecond() == 0) {
       return "-";
     }
-    return String.format(Locale.ROOT, "%.2f", first.get().perSecond() / it.get().perSecond());
+    double ratio = first.get().perSecond() / it.get().perSecond();
+    return String.format(Locale.ROOT, ratio < 0.1 ? "%.3f" : "%.2f", ratio);
   }
 
   /** A figure that not every system has. */

@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import static java.util.stream.Collectors.toMap;
 
+import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import java.util.List;
 import java.util.Map;
@@ -26,11 +27,11 @@ record Figures(CompareReport report, boolean isDraft) {
     return spread(rounds(system, load).values().stream().mapToDouble(Figures::rate));
   }
 
-  /** The milliseconds of a round's median call. */
-  Optional<Spread> millis(PeerSystem system, LoadCase load) {
+  /** The milliseconds of a percentile of a round's calls. */
+  Optional<Spread> millis(PeerSystem system, LoadCase load, ToDoubleFunction<Latency> percentile) {
     return spread(
         rounds(system, load).values().stream()
-            .mapToDouble(round -> round.result().latency().p50() / 1e3));
+            .mapToDouble(round -> percentile.applyAsDouble(round.result().latency()) / 1e3));
   }
 
   /** The cost of an operation. */

@@ -37,6 +37,7 @@ final class Headlines {
     add(page, PagePart.TABLES_STANDARD, "PostgreSQL, [with delays](%s#with-delays)");
     add(page, PagePart.TABLES, "PostgreSQL, [on loopback](%s#on-loopback)");
     add(page, PagePart.COLD, "PostgreSQL, [on cold data](%s#cold-data)");
+    add(page, PagePart.WHOLE, "PostgreSQL, [on a whole table](%s#whole-tables)");
     add(page, PagePart.ETCD, "etcd, [with delays](%s#compared-with-etcd)");
   }
 

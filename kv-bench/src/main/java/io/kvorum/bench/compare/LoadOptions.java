@@ -41,7 +41,7 @@ final class LoadOptions extends CheckedOptions {
       defaultValue = "1,16,64,256,1024",
       description =
           "Closed loop, with so many requests under way. Default: 1,16,64,256,1024;"
-              + " for tpcc, 8 terminals; for tatp, 18; for the cold workloads, 1 to 64.")
+              + " for tpcc, 8 terminals; for tatp, 18; for the cold workloads, 1 to 64; for the whole ones, 1.")
   private List<Integer> inFlight = List.of();
 
   @Option(
@@ -57,8 +57,14 @@ final class LoadOptions extends CheckedOptions {
       names = "--keys",
       paramLabel = "N",
       defaultValue = "100000",
-      description = "Keys that are loaded first, or rows of the cold workloads. Default: 100000.")
+      description =
+          "Keys that are loaded first, or rows of the cold and whole workloads. Default: 100000.")
   private int keys;
+
+  @Option(
+      names = "--random-keys",
+      description = "The rows of the whole workloads have random keys. Default: rising ones.")
+  private boolean randomKeys;
 
   @Option(
       names = "--rounds",
@@ -150,13 +156,17 @@ final class LoadOptions extends CheckedOptions {
       case COLD_GET, COLD_GET_CLIENT, COLD_UPDATE -> 64;
       case COLD_READ_10 -> 32;
       case COLD_UPDATE_500, COLD_PAGE -> 1;
-      default -> workload.isTpcc() ? TPCC_TERMINALS : TATP_TERMINALS;
+      default -> workload.isWhole() ? 1 : workload.isTpcc() ? TPCC_TERMINALS : TATP_TERMINALS;
     };
   }
 
   /** How many keys are loaded. */
   int keys() {
     return keys;
+  }
+
+  boolean hasRandomKeys() {
+    return randomKeys;
   }
 
   /** How often each case is measured. */

@@ -30,7 +30,7 @@ import picocli.CommandLine.ParameterException;
     name = "page",
     mixinStandardHelpOptions = true,
     description = {
-      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README. Takes about 45 minutes; needs git, PostgreSQL, etcd, and what compare --standard needs. Each part keeps its results in a folder, so that one can be repeated."
+      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README. Takes about 65 minutes; needs git, PostgreSQL, etcd, and what compare --standard needs. Each part keeps its results in a folder, so that one can be repeated."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 

@@ -33,6 +33,19 @@ enum PagePart {
       List.of(PeerSystem.LOCAL_SYNC, POSTGRES),
       List.of(PageRow.COLD_GET, PageRow.COLD_WRITE),
       List.of("--read=1", "--keys=300000", "--memory=320")),
+  WHOLE(
+      "whole",
+      20,
+      List.of(KVORUM, POSTGRES),
+      List.of(
+          PageRow.IMPORT,
+          PageRow.EXPORT,
+          PageRow.SUM,
+          PageRow.INDEX,
+          PageRow.BACKFILL,
+          PageRow.REMOVAL,
+          PageRow.PAGE),
+      List.of("--random-keys")),
   ETCD(
       "etcd",
       6,

@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import static java.util.stream.Collectors.joining;
 
 import io.kvorum.bench.driver.Json;
+import io.kvorum.bench.driver.Latency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +70,13 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
   /** The part's table, with its origin. */
   String table() {
     CompareReport report = figures.report();
-    return (part == PagePart.SYNC_MODES ? new SyncModeFigures(this).table() : peerTable())
+    String table =
+        switch (part) {
+          case SYNC_MODES -> new SyncModeFigures(this).table();
+          case WHOLE -> wholeTable();
+          default -> peerTable();
+        };
+    return table
         + ("\n\n" + origin.sentence(part))
         + (" Machine: " + report.machine().platform())
         + (". Versions: "
@@ -92,6 +99,22 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
           figures.rate(peer, row.load()),
           toPeer(row).map(Spread::asRatio),
           figures.ratio(peer, kvorum, row.load(), Cost.BUSIEST_PROCESSOR).map(Spread::asRatio));
+    }
+    return table.toString();
+  }
+
+  private String wholeTable() {
+    PageTable table =
+        new PageTable(
+            "a second", "Kvorum", "PostgreSQL", "ratio", "Kvorum's 99 %, ms", "PostgreSQL's");
+    for (PageRow row : part.rows()) {
+      table.row(
+          row.title(),
+          figures.rate(PeerSystem.KVORUM, row.load()),
+          figures.rate(PeerSystem.POSTGRES, row.load()),
+          toPeer(row).map(Spread::asRatio),
+          figures.millis(PeerSystem.KVORUM, row.load(), Latency::p99),
+          figures.millis(PeerSystem.POSTGRES, row.load(), Latency::p99));
     }
     return table.toString();
   }

@@ -15,6 +15,13 @@ enum PageRow {
   JOBS("jobs, 24 workers", Workload.JOBS, 24),
   COLD_GET("a cold row by its key", Workload.COLD_GET, 64),
   COLD_WRITE("read ten cold rows and write one", Workload.COLD_READ_10, 32),
+  IMPORT("rows imported", Workload.WHOLE_IMPORT, 1),
+  EXPORT("rows exported", Workload.WHOLE_EXPORT, 1),
+  SUM("rows added up", Workload.WHOLE_SUM, 1),
+  INDEX("rows indexed", Workload.WHOLE_INDEX, 1),
+  BACKFILL("rows changed by a backfill", Workload.WHOLE_BACKFILL, 1),
+  REMOVAL("rows removed", Workload.WHOLE_REMOVE, 1),
+  PAGE("pages of 20 by an index", Workload.WHOLE_PAGE, 1),
   GET("gets, 24 in flight", Workload.GET, 24),
   PUT("puts, 24 in flight", Workload.PUT, 24),
   MANY_PUTS("puts, 192 in flight", Workload.PUT, 192);

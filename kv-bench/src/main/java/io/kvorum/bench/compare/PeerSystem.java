@@ -82,7 +82,7 @@ enum PeerSystem {
       case KVORUM, KVORUM_NOSYNC, KVORUM_NOWAL, KVORUM_FULL, POSTGRES -> true;
       case KVORUM_LOCAL, LOCAL_SYNC -> true;
       case KVORUM_SHARDED -> workload.isTpcc();
-      case KVORUM_CLIENT -> !workload.isTpcc();
+      case KVORUM_CLIENT -> !workload.isTpcc() && !workload.isWhole();
       default -> isEarlier();
     };
   }

@@ -24,7 +24,8 @@ record Placement(PeerSystem system, boolean spread, boolean colocate) {
   /** Whether this workload has callers at all replicas. */
   boolean isSpread(Workload workload) {
     return !usesClient(workload)
-        && (workload.isAtAllReplicas() || (spread && workload.isForAnyReplica()));
+        && (workload.isAtAllReplicas()
+            || (spread && workload.isForAnyReplica() && !workload.isWhole()));
   }
 
   /** The replicas that share the callers of a workload which uses no client. */

@@ -88,6 +88,9 @@ final class RunningSystem implements AutoCloseable {
       if (tables.stream().anyMatch(Workload::isCold)) {
         var _ = loader(Workload.COLD_GET).loadTables(Workload.COLD_GET);
       }
+      if (tables.stream().anyMatch(Workload::isWhole)) {
+        fill(LoadCase.closed(Workload.WHOLE_SUM, 1));
+      }
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
       for (int i = 0; i < processes.size(); i++) {
@@ -148,7 +151,7 @@ final class RunningSystem implements AutoCloseable {
   /** Prepares a round, outside of its costs. */
   void fill(LoadCase load) throws InterruptedException {
     if (load.workload().needsFilling()) {
-      awaitLeader().fill(load);
+      (load.workload().isWhole() ? loader(load.workload()) : awaitLeader()).fill(load);
     }
   }
 

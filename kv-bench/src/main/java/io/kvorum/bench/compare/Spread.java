@@ -24,7 +24,7 @@ public record Spread(double median, double lowest, double highest) {
 
   /** One of the figures, with as many decimals as the median deserves. */
   private String text(double figure) {
-    String format = median < 2 ? "%.2f" : median < 10 ? "%.1f" : "%,.0f";
+    String format = median < 0.1 ? "%.3f" : median < 2 ? "%.2f" : median < 10 ? "%.1f" : "%,.0f";
     return String.format(Locale.ROOT, format, figure);
   }
 

@@ -5,6 +5,7 @@ import static io.kvorum.bench.compare.PeerSystem.KVORUM;
 import static io.kvorum.bench.compare.PeerSystem.KVORUM_NOSYNC;
 import static io.kvorum.bench.compare.PeerSystem.KVORUM_NOWAL;
 
+import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,7 @@ record SyncModeFigures(PageResults part) {
         mode,
         figures.rate(system, LOAD),
         gain,
-        figures.millis(system, LOAD),
+        figures.millis(system, LOAD, Latency::p50),
         figures.cost(system, LOAD, Cost.DISK));
   }
 

@@ -40,7 +40,9 @@ public enum Access {
   /** See {@link Target#openArchive}. */
   COLD(true),
   /** The reads of {@link Target#openArchive}. */
-  COLD_READ(false);
+  COLD_READ(false),
+  /** See {@link Target#openPurchases}. */
+  WHOLE(true);
 
   private final boolean writes;
 

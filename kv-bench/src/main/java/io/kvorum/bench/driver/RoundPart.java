@@ -23,6 +23,20 @@ public record RoundPart(RoundResult result, long[] sinceDue, long[] sinceSent) {
         .sum();
   }
 
+  /** The same latencies and errors, with the rate of other operations. */
+  RoundPart withOperations(long count, double seconds) {
+    RoundResult other =
+        new RoundResult(
+            count,
+            count / seconds,
+            result.errors(),
+            result.firstError(),
+            result.unsent(),
+            result.latency(),
+            result.sinceSent());
+    return new RoundPart(other, sinceDue, sinceSent);
+  }
+
   /* HdrHistogram's own encoding allocates a megabyte a round, which would count as the system's. */
   static long[] encode(Histogram histogram) {
     LongStream.Builder pairs = LongStream.builder();

@@ -4,6 +4,7 @@ package io.kvorum.bench.driver;
 import io.kvorum.bench.cold.Archive;
 import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
+import io.kvorum.bench.whole.Purchases;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -156,6 +157,12 @@ public interface Target extends AutoCloseable {
   default Archive openArchive() {
     throw new UnsupportedOperationException(
         "the benchmarked system does not support " + Access.COLD);
+  }
+
+  /** Opens the table of the whole-table workloads. Called at most once. */
+  default Purchases openPurchases() {
+    throw new UnsupportedOperationException(
+        "the benchmarked system does not support " + Access.WHOLE);
   }
 
   @Override

@@ -54,14 +54,18 @@ final class Terminals {
 
     private void repeat(Runnable call, long end) {
       do {
-        long begin = System.nanoTime();
-        try {
-          call.run();
-          done(System.nanoTime() - begin);
-        } catch (RuntimeException e) {
-          failed(e);
-        }
+        call(call);
       } while (System.nanoTime() - end < 0);
+    }
+
+    void call(Runnable call) {
+      long begin = System.nanoTime();
+      try {
+        call.run();
+        done(System.nanoTime() - begin);
+      } catch (RuntimeException e) {
+        failed(e);
+      }
     }
 
     private synchronized void done(long nanos) {

@@ -91,7 +91,21 @@ public enum Workload {
   /** A transaction changes 500 such rows. */
   COLD_UPDATE_500("cold-update-500"),
   /** A page of 50 such rows, by an index. */
-  COLD_PAGE("cold-page");
+  COLD_PAGE("cold-page"),
+  /** Half the rows of a table are imported from CSV. The callers are writers beside this job. */
+  WHOLE_IMPORT("whole-import"),
+  /** All its rows are exported as CSV. */
+  WHOLE_EXPORT("whole-export"),
+  /** A field of all rows is added up. */
+  WHOLE_SUM("whole-sum"),
+  /** An index is built. */
+  WHOLE_INDEX("whole-index"),
+  /** A field of each row is changed. */
+  WHOLE_BACKFILL("whole-backfill"),
+  /** The older half of the rows is removed, by an index. */
+  WHOLE_REMOVE("whole-remove"),
+  /** A page of 20 such rows, by an index. This is no job: the callers read the pages. */
+  WHOLE_PAGE("whole-page");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -149,9 +163,14 @@ public enum Workload {
     return needs().contains(Access.COLD_READ);
   }
 
+  /** Whether a {@link WholeTableDriver} runs this workload. */
+  public boolean isWhole() {
+    return needs().contains(Access.WHOLE);
+  }
+
   /** Whether the callers are terminals: threads that make blocking calls on tables. */
   public boolean hasTerminals() {
-    return isTpcc() || isTatp() || isCold();
+    return isTpcc() || isTatp() || isCold() || isWhole();
   }
 
   /** Whether this workload is for a client, on a host of its own. */
@@ -161,7 +180,7 @@ public enum Workload {
 
   /** Whether {@link Target#fill} must be called before a round. */
   public boolean needsFilling() {
-    return isJobs() || this == TABLE_INSERT || this == TABLE_LOOKUP;
+    return isJobs() || isWhole() || this == TABLE_INSERT || this == TABLE_LOOKUP;
   }
 
   /** Whether any replica may serve this workload: it names neither the leader nor a follower. */
@@ -180,6 +199,8 @@ public enum Workload {
       case TATP_GET, TATP_GET_BY -> EnumSet.of(Access.TATP_READ);
       case COLD_GET, COLD_GET_CLIENT, COLD_PAGE -> EnumSet.of(Access.COLD_READ);
       case COLD_UPDATE, COLD_READ_10, COLD_UPDATE_500 -> EnumSet.of(Access.COLD, Access.COLD_READ);
+      case WHOLE_IMPORT, WHOLE_EXPORT, WHOLE_SUM, WHOLE_INDEX -> EnumSet.of(Access.WHOLE);
+      case WHOLE_BACKFILL, WHOLE_REMOVE, WHOLE_PAGE -> EnumSet.of(Access.WHOLE);
       case COUNTER -> EnumSet.of(Access.ADD);
       case MERGE -> EnumSet.of(Access.MERGE);
       case TRANSFER_2, TRANSFER_6, TRANSFER_30 -> EnumSet.of(Access.TRANSFER);

@@ -13,6 +13,7 @@ import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.TatpDriver;
 import io.kvorum.bench.driver.TpccDriver;
+import io.kvorum.bench.driver.WholeTableDriver;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.tpcc.Counts;
 import java.io.BufferedReader;
@@ -73,6 +74,8 @@ public final class PeerMain {
     ColdDriver cold =
         new ColdDriver(
             target::openArchive, start.place().keys(), start.seed(), start.place().self());
+    WholeTableDriver whole =
+        new WholeTableDriver(target::openPurchases, start.place().keys(), start.randomKeys());
     BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = questions.readLine(); line != null; line = questions.readLine()) {
       PeerQuestion question = Json.read(line, PeerQuestion.class);
@@ -106,7 +109,11 @@ public final class PeerMain {
           continue;
         }
         if (load != null && !question.write()) {
-          answer(PeerLine.result(driver.part(load, question.seconds(), question.lagSeconds())));
+          answer(
+              PeerLine.result(
+                  load.workload().isWhole()
+                      ? whole.part(load, question.seconds())
+                      : driver.part(load, question.seconds(), question.lagSeconds())));
           continue;
         }
         Integer echoPort = question.echoPort();
@@ -114,7 +121,9 @@ public final class PeerMain {
           answer(PeerLine.probed(probe(start, echoPort)));
           continue;
         }
-        if (load != null) {
+        if (load != null && load.workload().isWhole()) {
+          whole.prepare(load.workload());
+        } else if (load != null) {
           driver.fill(load.workload());
         } else if (question.write()) {
           driver.load();

@@ -177,7 +177,8 @@ public final class PeerProcess implements AutoCloseable {
   public RoundPart part(LoadCase load, double seconds, double lagSeconds, @Nullable String variant)
       throws InterruptedException {
     ask(new PeerQuestion(false, load, seconds, lagSeconds, null, null, variant));
-    return found(answer(ROUND_SECONDS + 2 * (int) seconds).result()); // deliveries may lag
+    int patience = load.workload().isWhole() ? LOAD_SECONDS : ROUND_SECONDS;
+    return found(answer(patience + 2 * (int) seconds).result()); // deliveries may lag
   }
 
   /** Times the disk, and the network to the replica that follows this one in its {@link Place}. */

@@ -11,12 +11,19 @@ import io.kvorum.bench.tpcc.Scale;
  * @param threads that send
  * @param seed of keys and values
  * @param scale of the workloads that have terminals
+ * @param randomKeys whether the keys of a whole table are in no order
  */
 public record PeerStart(
-    String factory, String folder, Place place, int threads, long seed, Scale scale) {
+    String factory,
+    String folder,
+    Place place,
+    int threads,
+    long seed,
+    Scale scale,
+    boolean randomKeys) {
 
   /** For a process that runs no terminals. */
   public PeerStart(String factory, String folder, Place place, int threads, long seed) {
-    this(factory, folder, place, threads, seed, Scale.DEFAULT);
+    this(factory, folder, place, threads, seed, Scale.DEFAULT, false);
   }
 }

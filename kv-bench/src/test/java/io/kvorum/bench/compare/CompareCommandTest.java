@@ -205,6 +205,7 @@ final class CompareCommandTest {
         "--workloads=tpcc --systems=kvorum-full --in-flight=32 | [kvorum-full] | tpcc, 32 terminals",
         "--workloads=tatp --earlier=jars | [kvorum, postgres, local-sync, earlier-sync] | tatp, 18 terminals",
         "--workloads=cold-read-10 | [kvorum, postgres, local-sync] | cold-read-10, 32 terminals",
+        "--workloads=whole-index --earlier=jars | [kvorum, postgres, earlier-sync] | whole-index, 1 terminals",
         "--systems=kvorum --earlier=jars | [kvorum, earlier-sync] | put, 1 in flight",
         "--systems=kvorum-nowal --earlier=jars | [kvorum-nowal, kvorum-earlier] | put, 1 in flight",
         "--systems=local-sync --earlier=jars | [local-sync, earlier-local] | put, 1 in flight"

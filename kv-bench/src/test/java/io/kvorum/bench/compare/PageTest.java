@@ -99,6 +99,7 @@ final class PageTest {
             "Measured on release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts tables`. Machine: 2 cores",
             "Versions: kvorum 1; postgres 1.",
             TPCC_ROW,
+            "| rows indexed | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.001 ",
             "| TPC-C mix, local reads | 160,000 ",
             "| puts, 24 in flight | 4,000 (1,000-7,000) | 3,200 (800-5,600) | 1.25 (1.25-1.25) |",
             "| raft family, single entries | 28,000 | 48,000 | 45,000 |")
@@ -361,11 +362,11 @@ final class PageTest {
 
   @Test
   void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
-    PageCommand command = command("--minutes=46");
+    PageCommand command = command("--minutes=66");
 
     assertThat(command.limitSeconds(List.of(PagePart.values()), 0))
         .isCloseTo(12 * 60, within(0.001));
-    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(35 * 60);
+    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(55 * 60);
     assertThat(command().limitSeconds(List.of(PagePart.values()), 0)).isInfinite();
   }
 

@@ -5,6 +5,8 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.peer.Place;
+import io.kvorum.bench.whole.KvorumPurchases;
+import io.kvorum.bench.whole.Purchases;
 import io.kvorum.raft.KvNode;
 import java.io.File;
 import java.nio.file.Path;
@@ -18,6 +20,8 @@ class KvorumReplica extends KvTarget {
 
   private final SyncMode mode;
   private final KvNode node;
+  private final String address;
+  private final Path besideData;
 
   KvorumReplica(Path folder, Place place, SyncMode mode) {
     // Plain text, as all systems here; the hosts are loopback or our own namespaces.
@@ -27,6 +31,8 @@ class KvorumReplica extends KvTarget {
   /** With a builder whose transport is chosen. */
   KvorumReplica(Path folder, Place place, SyncMode mode, KvNode.Builder builder) {
     this.mode = mode;
+    this.address = place.address(place.self());
+    this.besideData = folder.resolve("..").normalize();
     this.node =
         builder
             .dataDir(folder)
@@ -75,6 +81,11 @@ class KvorumReplica extends KvTarget {
   @Override
   protected ReplicatedKv kv() {
     return node.kv();
+  }
+
+  @Override
+  public Purchases openPurchases() {
+    return new KvorumPurchases(kv(), address, besideData);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
 import io.kvorum.bench.tatp.Register;
 import io.kvorum.bench.tpcc.Database;
+import io.kvorum.bench.whole.Purchases;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -59,6 +60,7 @@ public final class Postgres implements TargetFactory {
     private @Nullable PostgresDatabase database;
     private @Nullable PostgresRegister register;
     private @Nullable PostgresArchive archive;
+    private @Nullable PostgresPurchases purchases;
 
     Host(Endpoint primary, @Nullable Server server, boolean isPrimary) {
       this.primary = primary;
@@ -69,7 +71,13 @@ public final class Postgres implements TargetFactory {
     @Override
     public Set<Access> offers() {
       return Set.of(
-          Access.WORK, Access.TPCC, Access.TATP, Access.TATP_READ, Access.COLD, Access.COLD_READ);
+          Access.WORK,
+          Access.TPCC,
+          Access.TATP,
+          Access.TATP_READ,
+          Access.COLD,
+          Access.COLD_READ,
+          Access.WHOLE);
     }
 
     @Override
@@ -80,7 +88,7 @@ public final class Postgres implements TargetFactory {
       settings.put("other settings", server == null ? "" : String.join(", ", server.settings()));
       settings.put("terminals", "SERIALIZABLE, " + String.join(", ", Session.SETTINGS));
       settings.put("jobs", "VACUUM ANALYZE before each round; " + TAKE);
-      settings.put("cold workloads", String.join(", ", PostgresArchive.SETTINGS));
+      settings.put("cold and whole workloads", String.join(", ", PostgresArchive.SETTINGS));
       return settings;
     }
 
@@ -116,6 +124,12 @@ public final class Postgres implements TargetFactory {
     public Archive openArchive() {
       archive = new PostgresArchive(primary);
       return archive;
+    }
+
+    @Override
+    public Purchases openPurchases() {
+      purchases = new PostgresPurchases(primary);
+      return purchases;
     }
 
     @Override
@@ -195,6 +209,9 @@ public final class Postgres implements TargetFactory {
       }
       if (archive != null) {
         archive.close();
+      }
+      if (purchases != null) {
+        purchases.close();
       }
       if (server != null) {
         server.close();

@@ -49,34 +49,28 @@ final class PostgresArchive implements Archive, AutoCloseable {
 
   @Override
   public @Nullable Document get(long id) {
-    return list("SELECT * FROM documents WHERE id = ?", id).stream().findAny().orElse(null);
+    return sessions.list(TABLE::read, "SELECT * FROM documents WHERE id = ?", id).stream()
+        .findAny()
+        .orElse(null);
   }
 
   @Override
   public int revise(List<Long> ids, long revision) {
-    return change(REVISE, revision, array(ids));
+    return sessions.change(REVISE, revision, array(ids));
   }
 
   @Override
   public int derive(long id, List<Long> sources) {
-    return change(DERIVE, array(sources), id);
+    return sessions.change(DERIVE, array(sources), id);
   }
 
   @Override
   public List<Document> page(int owner) {
-    return list(PAGE_OF_OWNER, owner);
+    return sessions.list(TABLE::read, PAGE_OF_OWNER, owner);
   }
 
   private static long[] array(List<Long> ids) {
     return ids.stream().mapToLong(Long::longValue).toArray();
-  }
-
-  private List<Document> list(String query, Object parameter) {
-    return sessions.with(own -> own.autoCommit(sql -> sql.list(TABLE::read, query, parameter)));
-  }
-
-  private int change(String statement, Object... parameters) {
-    return sessions.with(own -> own.autoCommit(sql -> sql.update(statement, parameters)));
   }
 
   @Override

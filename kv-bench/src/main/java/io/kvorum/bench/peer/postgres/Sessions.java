@@ -44,6 +44,16 @@ final class Sessions implements AutoCloseable {
     });
   }
 
+  /** Runs a query as a transaction of its own. */
+  <T> List<T> list(Session.RowReader<T> reader, String query, Object... parameters) {
+    return with(own -> own.autoCommit(sql -> sql.list(reader, query, parameters)));
+  }
+
+  /** Runs a statement as a transaction of its own, and returns the number of changed rows. */
+  int change(String statement, Object... parameters) {
+    return with(own -> own.autoCommit(sql -> sql.update(statement, parameters)));
+  }
+
   /** Whether this table exists. The process that loads the rows has created it for all others. */
   boolean exists(SqlTable<?> table) {
     String query = "SELECT to_regclass(?) IS NOT NULL";
