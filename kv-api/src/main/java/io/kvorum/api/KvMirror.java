@@ -531,14 +531,13 @@ public final class KvMirror<K, V> implements AutoCloseable {
   }
 
   private void apply(Change change, long commitTs) {
-    if (change instanceof Change.Put put) {
-      entries.put(put.key(), mirrored(map, put.key(), put.value(), put.expireAt()));
-    } else if (change instanceof Change.PutLarge put) {
-      entries.put(put.key(), large(put.key(), put.length(), commitTs, put.expireAt()));
-    } else if (change instanceof Change.Delete delete) {
-      entries.remove(delete.key());
-    } else if (change instanceof Change.DeletePrefix gone) {
-      entries.removePrefix(gone.prefix(), gone.excludePrefix());
+    switch (change) {
+      case Change.Put put ->
+          entries.put(put.key(), mirrored(map, put.key(), put.value(), put.expireAt()));
+      case Change.PutLarge put ->
+          entries.put(put.key(), large(put.key(), put.length(), commitTs, put.expireAt()));
+      case Change.Delete delete -> entries.remove(delete.key());
+      case Change.DeletePrefix gone -> entries.removePrefix(gone.prefix(), gone.excludePrefix());
     }
   }
 

@@ -135,7 +135,7 @@ final class GroupsCommandsTest {
       assertThat(Run.of("restore", backups, restored.toString()).code()).isEqualTo(DONE);
       assertThat(Run.of("get", "x", "--dir", restored.resolve("groups/b").toString()).out())
           .contains("of b");
-      var unusedToo = sharded.deletePrefix(new byte[0]);
+      var _ = sharded.deletePrefix(new byte[0]);
       assertThat(Run.of("import", file, "--at", address, "--sharded").code()).isEqualTo(DONE);
 
       assertThat(sharded.scan(KeyRange.all(), 9)).hasSize(2).isEqualTo(before);

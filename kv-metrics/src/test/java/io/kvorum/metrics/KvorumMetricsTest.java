@@ -71,7 +71,7 @@ class KvorumMetricsTest {
       await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.locks.waiting") == 1);
 
       Path mount = Files.createFile(dir.resolve("mount"));
-      var unusedToo = node.keepClusterBackups(mount.resolve("backups"), Duration.ofHours(1));
+      var _ = node.keepClusterBackups(mount.resolve("backups"), Duration.ofHours(1));
       await().atMost(Duration.ofSeconds(40)).until(() -> gauge("kvorum.backup.failing") == 1);
       assertThat(gauge("kvorum.backup.keeper")).isZero();
       assertThat(gauge("kvorum.backup.full.age")).isNaN();

@@ -88,7 +88,7 @@ final class CanStopTest {
           () -> first.health().nodeStatus().status().getGroupsOrThrow("a").getCaughtUp();
       await().atMost(ThreeGroups.BOUND).until(counts);
 
-      boolean unusedFirst = first.state().lifecycle().close(); // the first step of a node's close
+      var _ = first.state().lifecycle().close(); // the first step of a node's close
 
       assertThat(counts.call()).isFalse();
     }

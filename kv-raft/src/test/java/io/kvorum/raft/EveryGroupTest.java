@@ -167,9 +167,9 @@ class EveryGroupTest {
     try (ThreeNodes nodes = new ThreeNodes(folder)) {
       KvNode n1 = nodes.start(1, 2);
       KvNode n2 = nodes.start(2, 2); // has no replica of the two groups
-      String unused = n1.awaitLeader(PATIENCE);
+      var _ = n1.awaitLeader(PATIENCE);
       for (String name : List.of("a", "b")) {
-        unused = n1.groups().add(name, nodes.members(1)).awaitLeader(PATIENCE);
+        var _ = n1.groups().add(name, nodes.members(1)).awaitLeader(PATIENCE);
       }
       n1.groups().route(Routes.all("a").from(bytes("m"), "b"));
       ReplicatedKv kv = n2.groups().sharded();

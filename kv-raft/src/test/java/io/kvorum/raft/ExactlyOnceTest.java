@@ -66,12 +66,12 @@ class ExactlyOnceTest {
   @Test
   void aWriteWhoseAnswersAreLostIsCarriedOutOnceAndReturnsItsFirstOutcome() {
     try (KvNode node = start()) {
-      Commit unused = node.kv().put("other".getBytes(UTF_8), VALUE);
+      Commit earlier = node.kv().put("other".getBytes(UTF_8), VALUE);
       route.next(3, Fault.ANSWER_LOST);
       Commit commit = node.kv().put(KEY, VALUE);
       assertThat(route.left()).isZero();
       assertThat(Versions.of(node.store(), KEY)).containsExactly(commit.timestamp());
-      assertThat(commit.position().index()).isEqualTo(unused.position().index() + 1);
+      assertThat(commit.position().index()).isEqualTo(earlier.position().index() + 1);
       assertThat(node.appliedPosition().index()).isEqualTo(commit.position().index() + 3);
       assertThat(node.kv().delete(KEY).position().index()).isEqualTo(commit.position().index() + 4);
     }
@@ -259,7 +259,7 @@ class ExactlyOnceTest {
                     others.incrementAndGet();
                     var _ = transaction.get(KEY);
                     var other = CompletableFuture.supplyAsync(() -> node.kv().put(KEY, VALUE));
-                    var unusedCommit = other.join();
+                    var _ = other.join();
                     transaction.put(KEY, VALUE);
                     route.next(Integer.MAX_VALUE, Fault.ANSWER_LOST);
                     return true;

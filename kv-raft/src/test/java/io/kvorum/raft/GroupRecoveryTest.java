@@ -60,8 +60,8 @@ class GroupRecoveryTest {
       for (KvNode node : List.of(n1, n2)) {
         var _ = node.groups().add("b", nodes.members(2));
       }
-      String unusedLeader = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
-      unusedLeader = n1.groups().get("b").awaitLeader(PATIENCE);
+      var _ = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
+      var _ = n1.groups().get("b").awaitLeader(PATIENCE);
       n1.groups().route(ROUTES);
       ReplicatedKv kv = n3.groups().sharded();
       writeBoth(kv, "before");
@@ -101,8 +101,8 @@ class GroupRecoveryTest {
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3);
       var _ = n1.groups().add("b", nodes.members(2));
-      String unusedLeader = n2.groups().add("b", nodes.members(2)).awaitLeader(PATIENCE);
-      unusedLeader = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
+      var _ = n2.groups().add("b", nodes.members(2)).awaitLeader(PATIENCE);
+      var _ = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
       KvGroups groups = n3.groups();
       groups.route(ROUTES);
       ReplicatedKv kv = groups.sharded();
@@ -144,8 +144,8 @@ class GroupRecoveryTest {
       KvGroups groups = n1.groups();
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3);
-      String unusedLeader = n2.groups().add("b", "n2=" + nodes.address(2)).awaitLeader(PATIENCE);
-      unusedLeader = groups.add("a", nodes.members(1)).awaitLeader(PATIENCE);
+      var _ = n2.groups().add("b", "n2=" + nodes.address(2)).awaitLeader(PATIENCE);
+      var _ = groups.add("a", nodes.members(1)).awaitLeader(PATIENCE);
       groups.route(ROUTES);
       ReplicatedKv kv = groups.sharded();
       Path older = folder.resolve("older");
@@ -178,7 +178,7 @@ class GroupRecoveryTest {
     try (ThreeNodes nodes = new ThreeNodes(folder)) {
       KvGroups groups = nodes.found().groups();
       for (String name : List.of("a", "b")) {
-        String unusedLeader = groups.add(name, nodes.members(1)).awaitLeader(PATIENCE);
+        var _ = groups.add(name, nodes.members(1)).awaitLeader(PATIENCE);
       }
       groups.route(ROUTES);
       Path backups = folder.resolve("backups");

@@ -286,13 +286,12 @@ class GroupsApartTest {
   @Test
   void noClockStopsABackup() {
     var _ = leapAnHour();
-    var unusedPut = kv.put(A, B);
+    var _ = kv.put(A, B);
 
-    var unusedBackup = groups.node.backup(dir.resolve("backups"));
+    var _ = groups.node.backup(dir.resolve("backups"));
 
     groups.close();
-    var unusedRestore =
-        KvNode.builder().dataDir(dir.resolve("new")).restore(dir.resolve("backups"));
+    var _ = KvNode.builder().dataDir(dir.resolve("new")).restore(dir.resolve("backups"));
     try (KvNode restored =
         KvNode.builder().dataDir(dir.resolve("new")).requestTimeout(BOUND).start()) {
       assertThat(restored.groups().sharded().get(A)).isEqualTo(B);

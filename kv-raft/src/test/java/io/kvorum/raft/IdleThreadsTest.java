@@ -30,7 +30,7 @@ final class IdleThreadsTest {
       for (int i = 0; i < GROUPS; i++) {
         KvGroup group = node.groups().add("g" + i, self);
         var _ = group.awaitLeader(BOUND);
-        var unusedToo = group.kv().putAsync(bytes("key"), bytes("value")).join();
+        var _ = group.kv().putAsync(bytes("key"), bytes("value")).join();
       }
       await()
           .atMost(BOUND)

@@ -157,7 +157,7 @@ class IndependentGroupsTest {
     // Maintenance may add an entry at any time, so a quiet second is searched for.
     await().atMost(BOUND).until(this::readsAddNothingForASecond);
 
-    var unusedToo = kv.put(B, B);
+    var _ = kv.put(B, B);
     await().atMost(BOUND).until(() -> events.size() == 2);
   }
 
@@ -205,7 +205,7 @@ class IndependentGroupsTest {
           tx.put(A, A);
           tx.put(B, A);
           if (runs.incrementAndGet() == 1) {
-            var unusedPut = CompletableFuture.supplyAsync(() -> kv.put(B, B)).join();
+            var _ = CompletableFuture.supplyAsync(() -> kv.put(B, B)).join();
           }
           return true;
         });

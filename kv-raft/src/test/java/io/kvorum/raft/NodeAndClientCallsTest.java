@@ -95,7 +95,7 @@ class NodeAndClientCallsTest {
       var _ = tx.get(Arrays.copyOf(key, key.length + 1));
       CompletableFuture.runAsync(
               () -> {
-                UpdateResult unusedSum = kv.update(Update.add(key, 10));
+                var _ = kv.update(Update.add(key, 10));
                 afterRun.accept(runs.incrementAndGet());
               })
           .join();
@@ -138,7 +138,7 @@ class NodeAndClientCallsTest {
     long end = LogTime.after(kv.put(key, key).timestamp(), 180_000);
     var _ = kv.write(List.of(Mutation.put(key, Codec.int64().encode(40L), end)));
     Router router = groups.node.groups().first().router();
-    Object unusedLeap =
+    var _ =
         router
             .group()
             .urgently(
@@ -149,7 +149,7 @@ class NodeAndClientCallsTest {
           new OpenTransaction(
               router.group().store(), router.group().writes().checks(), end, router.scheduler());
       Supplier<Mutation> met = open.defer(List.of(Update.add(key, 2)));
-      Object unusedEnd =
+      var _ =
           new TransactionPart(router.group(), open, Runnable::run)
               .readNumbers(appliedTs, router.scheduler().deadline(BOUND))
               .join();
@@ -186,7 +186,7 @@ class NodeAndClientCallsTest {
                     hot,
                     run -> {
                       if (run > 1) {
-                        Commit unusedDelete = kv.delete(hot);
+                        var _ = kv.delete(hot);
                       }
                     }));
         Update expire = Update.expireAfter(hot, HOUR);
@@ -277,7 +277,7 @@ class NodeAndClientCallsTest {
       assertThatThrownBy(() ->
               kv.withTimeout(timeout)
                   .transact(tx -> {
-                    byte[] unusedValue = tx.get(key);
+                    var _ = tx.get(key);
                     await().pollDelay(timeout).until(() -> true); // the deadline has passed
                     return late.getAndSet(tx.get(key));
                   }))

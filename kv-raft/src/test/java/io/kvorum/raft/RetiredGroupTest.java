@@ -54,8 +54,8 @@ final class RetiredGroupTest {
       KvNode n3 = nodes.start(3, 3);
       String ofB = "n2=" + nodes.address(2) + ",n3=" + nodes.address(3);
       var _ = n2.groups().add("b", ofB);
-      String unusedLeader = n3.groups().add("b", ofB).awaitLeader(PATIENCE);
-      unusedLeader = n1.groups().add("a", nodes.members(1)).awaitLeader(PATIENCE);
+      var _ = n3.groups().add("b", ofB).awaitLeader(PATIENCE);
+      var _ = n1.groups().add("a", nodes.members(1)).awaitLeader(PATIENCE);
       KvGroups groups = n1.groups();
       assertThatThrownBy(() -> groups.retire("b", PATIENCE))
           .isInstanceOf(InvalidArgumentException.class)
@@ -112,13 +112,13 @@ final class RetiredGroupTest {
       assertThatThrownBy(() -> groups.retire("b", Duration.ofSeconds(1)))
           .isInstanceOf(UnavailableException.class);
       assertThat(groups.all()).containsKey("b");
-      Object unused =
+      var _ =
           a.replica()
               .urgently(new Request.Abort(undecided), Scheduler.SYSTEM.deadline(PATIENCE))
               .join();
       groups.retire("b", PATIENCE);
 
-      unused = prepare(a, number); // by a node with old routes, which is then lost
+      var _ = prepare(a, number); // by a node with old routes, which is then lost
       groups.sharded().put(A, Z);
       assertThat(groups.sharded().get(A)).isEqualTo(Z);
     }

@@ -165,7 +165,7 @@ class SnapshotRoundsTest {
 
     assertThat(reader.getAll(List.of(A, B))).hasSize(2);
 
-    var unusedLast = groups.kv.put(A, NEW); // behind those that were held up
+    var _ = groups.kv.put(A, NEW); // behind those that were held up
   }
 
   @Test

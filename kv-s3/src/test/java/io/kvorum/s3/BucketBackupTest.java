@@ -147,9 +147,9 @@ class BucketBackupTest {
     try (S3Folder bucket = requests.open(server().folder("archived"));
         KvNode node = open(dir.resolve("node"))) {
       Path folder = bucket.path();
-      Commit unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
+      var _ = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
       Path old = node.backup(folder).path();
-      unused = node.kv().put(KEY, bytes("second"));
+      var _ = node.kv().put(KEY, bytes("second"));
       Backup second = node.backup(folder);
 
       requests.isArchived = key -> key.contains(second.path().getFileName() + "/");
@@ -157,7 +157,7 @@ class BucketBackupTest {
           .isInstanceOf(UnavailableException.class);
 
       requests.isArchived = key -> key.contains(old.getFileName() + "/");
-      unused = node.kv().put(KEY, bytes("third"));
+      var _ = node.kv().put(KEY, bytes("third"));
       Backup third = node.backup(folder);
       assertThat(BackupFolder.list(folder)).containsExactly(second, third);
       assertThat(restore(folder, MvccStore.LATEST, dir.resolve("new"))).isEqualTo(third.last());
@@ -182,12 +182,12 @@ class BucketBackupTest {
       try (KvNode node = open(dir.resolve("node"))) {
         first = node.kv().put(KEY, bytes("first"));
         LogArchiver backup = Archivers.ofFirstGroup(node, folder, DAY);
-        Commit unused = kept(backup, first);
+        var _ = kept(backup, first);
         first = BackupFolder.list(folder).get(0).last();
-        unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
+        var _ = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
         middle = kept(backup, node.kv().put(KEY, bytes("middle")));
         backup.close();
-        unused = node.kv().put(KEY, bytes("later"));
+        var _ = node.kv().put(KEY, bytes("later"));
         second = backUpFirstGroup(node, folder);
         backup = Archivers.ofFirstGroup(node, folder, DAY);
         last = kept(backup, node.kv().put(KEY, bytes("last")));
@@ -324,13 +324,13 @@ class BucketBackupTest {
         KvNode node = open(dir)) {
       Commit one = node.kv().put(KEY, bytes("one"));
       LogArchiver stalled = Archivers.ofFirstGroup(node, old.path(), DAY);
-      Commit unused = kept(stalled, one);
+      var _ = kept(stalled, one);
       Commit first = BackupFolder.list(old.path()).get(0).last();
       Requests.Delay delay = ofOld.delayNextWrite(key -> key.contains(delayed));
-      unused = node.kv().put(KEY, bytes("two"));
+      var _ = node.kv().put(KEY, bytes("two"));
       String key = delay.awaitBegin();
 
-      unused = node.kv().put(KEY, bytes("three"));
+      var _ = node.kv().put(KEY, bytes("three"));
       ofNew.isLater = true;
       LogArchiver successor = Archivers.ofFirstGroup(node, next.path(), DAY);
       Commit last = kept(successor, node.kv().put(KEY, bytes("four")));
@@ -498,7 +498,7 @@ class BucketBackupTest {
       Commit before;
       try (LocalCluster cluster = LocalCluster.start(dir.resolve("node"), 1)) {
         KvNode node = cluster.awaitLeader();
-        Commit unused = node.kv().put(KEY, bytes("first"));
+        var _ = node.kv().put(KEY, bytes("first"));
         Backup old = node.backup(folder);
         Commit second = node.kv().put(KEY, bytes("second"));
         ClusterBackup backup = node.keepClusterBackups(folder, DAY, 1, Duration.ZERO);
@@ -512,7 +512,7 @@ class BucketBackupTest {
         assertThat(leader).isEqualTo(node.id());
         node.groups().route(Routes.all(KvGroups.FIRST));
         node.groups().move(KeyRange.prefix(KEY), "b", PATIENCE);
-        unused = node.kv().put(KEY, bytes("moved"));
+        var _ = node.kv().put(KEY, bytes("moved"));
         backup.close();
         until(() -> !backup.isKeeper());
         var _ = node.backup(folder);

@@ -68,7 +68,7 @@ public final class ThrowawayGroup implements AutoCloseable {
               });
       return new ThrowawayGroup(folder, cluster, skipped);
     } catch (Throwable e) {
-      try (LocalCluster unusedStarted = cluster) {
+      try (var _ = cluster) {
         throw e;
       } finally {
         delete(folder);

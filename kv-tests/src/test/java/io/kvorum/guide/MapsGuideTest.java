@@ -212,8 +212,8 @@ class MapsGuideTest {
     KvMap<Year, Long> totals = kv.map("totals/", year, Codec.int64());
     // javadoc ends
     Visit visit = new Visit("/", Instant.EPOCH);
-    var unused = visits.put(visit, "ann");
-    unused = totals.put(Year.of(2000), 7L);
+    var _ = visits.put(visit, "ann");
+    var _ = totals.put(Year.of(2000), 7L);
     assertThat(visits.stream()).containsExactly(Map.entry(visit, "ann"));
     assertThat(totals.stream()).containsExactly(Map.entry(Year.of(2000), 7L));
   }

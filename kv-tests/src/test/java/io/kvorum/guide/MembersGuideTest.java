@@ -33,7 +33,7 @@ class MembersGuideTest {
     String seeds = firstAddress + "," + secondAddress;
     settings("n1", firstAddress, seeds).init();
     try (KvNode first = settings("n1", firstAddress, seeds).start()) {
-      var unused = first.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
+      var _ = first.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
       try (KvNode second = settings("n2", secondAddress, seeds).start()) {
         await()
             .atMost(Duration.ofMinutes(1))
@@ -50,7 +50,7 @@ class MembersGuideTest {
         first.removeMember("n2", Duration.ofMinutes(1));
         assertThat(first.members()).containsOnlyKeys("n1");
       }
-      unused = first.kv().put("a".getBytes(UTF_8), "c".getBytes(UTF_8));
+      var _ = first.kv().put("a".getBytes(UTF_8), "c".getBytes(UTF_8));
     }
   }
 

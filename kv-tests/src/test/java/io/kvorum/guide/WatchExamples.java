@@ -82,14 +82,13 @@ final class WatchExamples {
   private static void apply(CommitEvent event, Map<String, String> copy) {
     // javadoc: Change
     for (Change change : event.changes()) {
-      if (change instanceof Change.Put put) {
-        copy.put(text(put.key()), text(put.value()));
-      } else if (change instanceof Change.PutLarge put) {
-        copy.put(text(put.key()), put.length() + " bytes"); // openStream reads them
-      } else if (change instanceof Change.Delete delete) {
-        copy.remove(text(delete.key()));
-      } else if (change instanceof Change.DeletePrefix gone) {
-        copy.keySet().removeIf(key -> key.startsWith(text(gone.prefix())));
+      switch (change) {
+        case Change.Put put -> copy.put(text(put.key()), text(put.value()));
+        case Change.PutLarge put ->
+            copy.put(text(put.key()), put.length() + " bytes"); // openStream reads them
+        case Change.Delete delete -> copy.remove(text(delete.key()));
+        case Change.DeletePrefix gone ->
+            copy.keySet().removeIf(key -> key.startsWith(text(gone.prefix())));
       }
     }
     // javadoc ends

@@ -54,7 +54,7 @@ final class AnnouncedKey extends Entry {
       renewer.send(this);
     } else { // in the order of the calls
       predecessor.isReplaced = true;
-      var unusedToo = predecessor.written.whenComplete((done, why) -> renewer.send(this));
+      var _ = predecessor.written.whenComplete((done, why) -> renewer.send(this));
     }
   }
 

@@ -209,7 +209,7 @@ public final class Lease implements AutoCloseable {
   public <K, V> Announcement<V> register(KvMap<K, V> map, K key, V value) {
     Preconditions.notNull(map, "map");
     Preconditions.notNull(key, "key");
-    Object unusedOfThisStore = kv.transact(map::in);
+    var _ = kv.transact(map::in); // refuses a map of another store
     return new Announcement<>(next -> announce(MapEntryBytes.of(map, key, next)), value);
   }
 

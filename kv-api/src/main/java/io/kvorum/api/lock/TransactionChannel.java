@@ -204,25 +204,29 @@ final class TransactionChannel implements Channel {
 
   private StepResult carryOut(Transaction tx, LeaseStep step, Entry entry, long queueTs) {
     Guard guard = entry.guard();
-    if (step instanceof LeaseStep.Acquire acquire) {
-      return table.acquire(tx, acquire, queueTs);
-    } else if (step instanceof LeaseStep.Keep keep) {
-      return table.keep(tx, keep);
-    } else if (step instanceof LeaseStep.Release release) {
-      table.release(tx, release);
-    } else if (step instanceof LeaseStep.Withdraw withdraw) {
-      if (hasValue(tx, withdraw.key(), withdraw.value()) && stands(guard, tx)) {
-        tx.delete(withdraw.key());
+    switch (step) {
+      case LeaseStep.Acquire acquire -> {
+        return table.acquire(tx, acquire, queueTs);
       }
-    } else if (step instanceof LeaseStep.Announce announce) {
-      if (announce.overwrites() && guard != null) {
-        guard.check(tx); // its exception is for the caller
-      } else if (!announce.overwrites() && !(isOwn(tx, announce) && stands(guard, tx))) {
-        return StepResult.of(step.entry(), Kind.LOST);
+      case LeaseStep.Keep keep -> {
+        return table.keep(tx, keep);
       }
-      // An absent key may have had the successor's value, which an earlier one must not follow.
-      if (announce.overwrites() || tx.get(announce.key()) != null || !entry.isReplaced) {
-        tx.put(announce.key(), announce.value(), renewer.timeToLive);
+      case LeaseStep.Release release -> table.release(tx, release);
+      case LeaseStep.Withdraw withdraw -> {
+        if (hasValue(tx, withdraw.key(), withdraw.value()) && stands(guard, tx)) {
+          tx.delete(withdraw.key());
+        }
+      }
+      case LeaseStep.Announce announce -> {
+        if (announce.overwrites() && guard != null) {
+          guard.check(tx); // its exception is for the caller
+        } else if (!announce.overwrites() && !(isOwn(tx, announce) && stands(guard, tx))) {
+          return StepResult.of(step.entry(), Kind.LOST);
+        }
+        // An absent key may have had the successor's value, which an earlier one must not follow.
+        if (announce.overwrites() || tx.get(announce.key()) != null || !entry.isReplaced) {
+          tx.put(announce.key(), announce.value(), renewer.timeToLive);
+        }
       }
     }
     return StepResult.of(step.entry(), Kind.DONE);

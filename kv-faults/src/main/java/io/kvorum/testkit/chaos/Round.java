@@ -148,12 +148,12 @@ final class Round implements AutoCloseable {
     var _ = cluster.awaitSameHash();
     History history = recorder.history();
     BasicKv kv = cluster.kv(cluster.awaitLeader(), CALM);
-    var unusedToo = kv.deletePrefix(prefix.getBytes(UTF_8));
+    var _ = kv.deletePrefix(prefix.getBytes(UTF_8));
     if (!kv.scan(KeyRange.prefix(prefix.getBytes(UTF_8)), 1, ReadOptions.linearizable())
         .isEmpty()) {
       throw new AssertionError("keys remain under the deleted prefix " + prefix);
     }
-    var unusedMirrored = kv.deletePrefix(ServiceWords.MIRRORED.getBytes(UTF_8));
+    var _ = kv.deletePrefix(ServiceWords.MIRRORED.getBytes(UTF_8));
     return history;
   }
 

@@ -70,14 +70,15 @@ final class Words {
   private static String promise(Operation op) {
     if (op.isCommitted()) {
       return ", committed at " + op.commitTs() + ", does not fit what the store held then";
-    } else if (op.promise() instanceof ReadPromise.At at) {
-      return " at timestamp " + at.timestamp() + " does not show that timestamp";
-    } else if (op.promise() instanceof ReadPromise.AtLeast least) {
-      return " of at least timestamp " + least.timestamp() + " breaks its promise";
-    } else if (op.promise() instanceof ReadPromise.Stale stale) {
-      return " no staler than " + stale.maxAgeNanos() + " ns breaks its promise";
     }
-    return " is not linearizable";
+    return switch (op.promise()) {
+      case ReadPromise.At at -> " at timestamp " + at.timestamp() + " does not show that timestamp";
+      case ReadPromise.AtLeast least ->
+          " of at least timestamp " + least.timestamp() + " breaks its promise";
+      case ReadPromise.Stale stale ->
+          " no staler than " + stale.maxAgeNanos() + " ns breaks its promise";
+      case ReadPromise.Linearizable _ -> " is not linearizable";
+    };
   }
 
   private List<String> mismatches(Operation op, Claim claim, Set<Operation> involved) {

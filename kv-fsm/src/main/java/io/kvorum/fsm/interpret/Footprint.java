@@ -32,7 +32,8 @@ public final class Footprint {
 
   private static final int KEY_OVERHEAD = 32;
   private static final BiConsumer<Footprint, Request> NO_KEY = (to, request) -> {};
-  private static final BiConsumer<Footprint, Request> ALL_KEYS = Footprint::addAllKeys;
+  private static final BiConsumer<Footprint, Request> ALL_KEYS =
+      (to, _) -> to.ranges.add(KeyRange.all());
 
   /** What each kind of request adds. A test fails while a kind is missing. */
   static final Map<Class<? extends Request>, BiConsumer<Footprint, Request>> KINDS =
@@ -103,10 +104,6 @@ public final class Footprint {
 
   private void add(Request request) {
     KINDS.getOrDefault(request.getClass(), ALL_KEYS).accept(this, request);
-  }
-
-  private void addAllKeys(Request unused) {
-    ranges.add(KeyRange.all());
   }
 
   private void add(LeaseBatch batch) {

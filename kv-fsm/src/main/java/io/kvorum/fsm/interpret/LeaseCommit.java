@@ -171,7 +171,7 @@ final class LeaseCommit {
       List<Mutation> mutations = List.copyOf(writes.values());
       batch.applyMutationsRaft(mutations, List.of(), now, now);
       commits.written(mutations, now);
-      List<KeyRange> unusedOwn = commits.takeLockKeys();
+      var _ = commits.takeLockKeys();
     }
   }
 }

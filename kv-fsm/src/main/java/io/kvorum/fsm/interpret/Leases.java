@@ -171,18 +171,20 @@ final class Leases {
   private static KeyRange checkedKeys(LeaseStep step) {
     if (step.entry().getMostSignificantBits() == 0) {
       throw new InvalidArgumentException("the id " + step.entry() + " is reserved");
-    } else if (step instanceof LeaseStep.Acquire acquire) {
-      return lockKeys(acquire.lock(), acquire.permits());
-    } else if (step instanceof LeaseStep.Keep keep) {
-      InterpreterLimits.between(keep.seat(), 0, keep.permits() - 1L, "seat");
-      return lockKeys(keep.lock(), keep.permits());
-    } else if (step instanceof LeaseStep.Release release) {
-      return lockKeys(release.lock(), release.permits());
     }
-    byte[] key =
-        step instanceof LeaseStep.Announce announce
-            ? announce.key()
-            : ((LeaseStep.Withdraw) step).key();
+    return switch (step) {
+      case LeaseStep.Acquire acquire -> lockKeys(acquire.lock(), acquire.permits());
+      case LeaseStep.Keep keep -> {
+        InterpreterLimits.between(keep.seat(), 0, keep.permits() - 1L, "seat");
+        yield lockKeys(keep.lock(), keep.permits());
+      }
+      case LeaseStep.Release release -> lockKeys(release.lock(), release.permits());
+      case LeaseStep.Announce announce -> announcedKey(announce.key());
+      case LeaseStep.Withdraw withdraw -> announcedKey(withdraw.key());
+    };
+  }
+
+  private static KeyRange announcedKey(byte[] key) {
     InterpreterLimits.between(key.length, 1, MvccStore.MAX_KEY_BYTES, "the length of the key");
     if (LockKeys.contains(key)) {
       throw new InvalidArgumentException("the keys that begin with kvorum.lock/ are for locks");

@@ -47,23 +47,29 @@ final class LeaseWire {
 
   private static LeaseStepProto toProto(LeaseStep step) {
     LeaseStepProto.Builder proto = LeaseStepProto.newBuilder().setEntry(toProto(step.entry()));
-    if (step instanceof LeaseStep.Acquire acquire) {
-      proto.setKind(Kind.ACQUIRE).setLock(acquire.lock()).setPermits(acquire.permits());
-      proto.setHolder(acquire.holder()).setWaits(acquire.waits()).setSince(acquire.since());
-    } else if (step instanceof LeaseStep.Keep keep) {
-      proto.setKind(Kind.KEEP).setLock(keep.lock()).setPermits(keep.permits());
-      proto.setSeat(keep.seat());
-    } else if (step instanceof LeaseStep.Release release) {
-      proto.setKind(Kind.RELEASE).setLock(release.lock()).setPermits(release.permits());
-      proto.setSince(release.since());
-    } else if (step instanceof LeaseStep.Announce announce) {
-      proto.setKind(Kind.ANNOUNCE).setOverwrites(announce.overwrites());
-      proto.setKey(UnsafeByteOperations.unsafeWrap(announce.key()));
-      proto.setValue(UnsafeByteOperations.unsafeWrap(announce.value()));
-    } else if (step instanceof LeaseStep.Withdraw withdraw) {
-      proto.setKind(Kind.WITHDRAW);
-      proto.setKey(UnsafeByteOperations.unsafeWrap(withdraw.key()));
-      proto.setValue(UnsafeByteOperations.unsafeWrap(withdraw.value()));
+    switch (step) {
+      case LeaseStep.Acquire acquire -> {
+        proto.setKind(Kind.ACQUIRE).setLock(acquire.lock()).setPermits(acquire.permits());
+        proto.setHolder(acquire.holder()).setWaits(acquire.waits()).setSince(acquire.since());
+      }
+      case LeaseStep.Keep keep -> {
+        proto.setKind(Kind.KEEP).setLock(keep.lock()).setPermits(keep.permits());
+        proto.setSeat(keep.seat());
+      }
+      case LeaseStep.Release release -> {
+        proto.setKind(Kind.RELEASE).setLock(release.lock()).setPermits(release.permits());
+        proto.setSince(release.since());
+      }
+      case LeaseStep.Announce announce -> {
+        proto.setKind(Kind.ANNOUNCE).setOverwrites(announce.overwrites());
+        proto.setKey(UnsafeByteOperations.unsafeWrap(announce.key()));
+        proto.setValue(UnsafeByteOperations.unsafeWrap(announce.value()));
+      }
+      case LeaseStep.Withdraw withdraw -> {
+        proto.setKind(Kind.WITHDRAW);
+        proto.setKey(UnsafeByteOperations.unsafeWrap(withdraw.key()));
+        proto.setValue(UnsafeByteOperations.unsafeWrap(withdraw.value()));
+      }
     }
     return proto.build();
   }

@@ -150,30 +150,20 @@ public final class Outcomes {
       case Outcome.NotHeld notHeld ->
           proto.setNotHeld(UnsafeByteOperations.unsafeWrap(notHeld.key()));
       case Outcome.SequenceForgotten forgotten -> proto.setSequenceForgotten(forgotten.oldest());
-      default -> transaction(outcome, proto);
+      case Outcome.Locked locked ->
+          proto.setLocked(
+              LockedProto.newBuilder()
+                  .setKey(UnsafeByteOperations.unsafeWrap(locked.key()))
+                  .setHolder(RequestEncoder.toProto(locked.holder())));
+      case Outcome.Prepared prepared ->
+          proto.setPreparedTs(prepared.preparedTs()).setLifeMillis(prepared.lifeMillis());
+      case Outcome.Aborted aborted -> proto.setAbortedTs(aborted.abortedTs());
+      case Outcome.AlreadyCommitted committed -> proto.setAlreadyCommittedTs(committed.commitTs());
+      case Outcome.AlreadyAborted _ -> proto.setAlreadyAborted(true);
+      case Outcome.NotPrepared _ -> proto.setNotPrepared(true);
+      case Outcome.StartTooOld old -> proto.setStartTooOld(old.oldest());
     }
     return proto.build();
-  }
-
-  private static void transaction(Outcome outcome, OutcomeProto.Builder proto) {
-    if (outcome instanceof Outcome.Locked locked) {
-      proto.setLocked(
-          LockedProto.newBuilder()
-              .setKey(UnsafeByteOperations.unsafeWrap(locked.key()))
-              .setHolder(RequestEncoder.toProto(locked.holder())));
-    } else if (outcome instanceof Outcome.Prepared prepared) {
-      proto.setPreparedTs(prepared.preparedTs()).setLifeMillis(prepared.lifeMillis());
-    } else if (outcome instanceof Outcome.Aborted aborted) {
-      proto.setAbortedTs(aborted.abortedTs());
-    } else if (outcome instanceof Outcome.AlreadyCommitted committed) {
-      proto.setAlreadyCommittedTs(committed.commitTs());
-    } else if (outcome instanceof Outcome.AlreadyAborted) {
-      proto.setAlreadyAborted(true);
-    } else if (outcome instanceof Outcome.NotPrepared) {
-      proto.setNotPrepared(true);
-    } else if (outcome instanceof Outcome.StartTooOld old) {
-      proto.setStartTooOld(old.oldest());
-    }
   }
 
   private static DuplicateProto toProto(Outcome.Duplicate duplicate) {

@@ -47,107 +47,82 @@ final class RequestEncoder {
       proto.setOnce(toProto(once));
       inner = once.request();
     }
-    if (inner instanceof Request.Write write) {
-      proto.setWrite(toWriteProto(write));
-    } else if (inner instanceof Request.DeletePrefix delete) {
-      proto.setDeletePrefix(toProto(delete));
-    } else if (inner instanceof Request.OnePhase onePhase) {
-      proto.setOnePhase(toProto(onePhase.transaction()));
-    } else if (inner instanceof Request.Prepare prepare) {
-      proto.setPrepare(toProto(prepare));
-    } else if (inner instanceof Request.Commit commit) {
-      proto.setCommit(toProto(commit.id()));
-    } else if (inner instanceof Request.Decide decide) {
-      proto.setDecide(
-          DecideProto.newBuilder().setId(toProto(decide.id())).setBefore(decide.before()));
-    } else if (inner instanceof Request.Abort abort) {
-      proto.setAbort(toProto(abort.id()));
-    } else if (inner instanceof Request.Settled settled && settled.ids().size() == 1) {
-      proto.setSettled(toProto(settled.ids().get(0)));
-    } else if (inner instanceof Request.Settled settled) {
-      TransactionIdsProto.Builder ids = TransactionIdsProto.newBuilder();
-      settled.ids().forEach(id -> ids.addIds(toProto(id)));
-      proto.setAllSettled(ids);
-    } else if (inner instanceof Request.Routes routes) {
-      proto.setRoutes(
-          RoutesProto.newBuilder()
-              .setReplaced(routes.replaced())
-              .setPlacement(routes.placement())
-              .setContent(UnsafeByteOperations.unsafeWrap(routes.content())));
-    } else if (inner instanceof Request.HandOver handOver) {
-      proto.setHandOver(toProto(handOver));
-    } else if (inner instanceof Request.Received received) {
-      ReceivedProto.Builder mutations = ReceivedProto.newBuilder().setMove(received.move());
-      for (Mutation mutation : received.mutations()) {
-        mutations.addMutations(toProto(mutation));
+    switch (inner) {
+      case Request.Write write -> proto.setWrite(toWriteProto(write));
+      case Request.DeletePrefix delete -> proto.setDeletePrefix(toProto(delete));
+      case Request.OnePhase onePhase -> proto.setOnePhase(toProto(onePhase.transaction()));
+      case Request.Prepare prepare -> proto.setPrepare(toProto(prepare));
+      case Request.Commit commit -> proto.setCommit(toProto(commit.id()));
+      case Request.Decide decide ->
+          proto.setDecide(
+              DecideProto.newBuilder().setId(toProto(decide.id())).setBefore(decide.before()));
+      case Request.Abort abort -> proto.setAbort(toProto(abort.id()));
+      case Request.Settled settled when settled.ids().size() == 1 ->
+          proto.setSettled(toProto(settled.ids().get(0)));
+      case Request.Settled settled -> {
+        TransactionIdsProto.Builder ids = TransactionIdsProto.newBuilder();
+        settled.ids().forEach(id -> ids.addIds(toProto(id)));
+        proto.setAllSettled(ids);
       }
-      proto.setReceived(mutations);
-    } else if (inner instanceof Request.Watermark watermark) {
-      proto.setWatermark(WatermarkProto.newBuilder().setMinRetainedTs(watermark.minRetainedTs()));
-    } else if (inner instanceof Request.Clock clock) {
-      int kind =
-          switch (clock.kind()) {
-            case OWN -> 0;
-            case FOLLOW -> 1;
-            case LEAP -> 2;
-            case CEILING -> 3;
-          };
-      proto.setClock(ClockProto.newBuilder().setAtLeast(clock.atLeast()).setKind(kind));
-    } else if (inner instanceof Request.Lease lease) {
-      proto.setLease(LeaseWire.toProto(lease.batch()));
-    } else if (inner instanceof Request.Fence) {
-      proto.setFence(FenceProto.getDefaultInstance());
-    } else if (inner instanceof Request.RaiseLevel raise) {
-      proto.setRaiseLevel(raise.level());
-    } else if (inner instanceof Request.BeginHistory begin) {
-      proto.setBeginHistory(
-          BeginHistoryProto.newBuilder()
-              .setIdHigh(begin.id().getMostSignificantBits())
-              .setIdLow(begin.id().getLeastSignificantBits())
-              .setForkAt(begin.forkAt())
-              .setFoundedAt(begin.foundedAt()));
-    } else if (inner instanceof Request.ReadLeaseHolders holders) {
-      proto.setLeaseHolders(
-          LeaseHoldersProto.newBuilder()
-              .setTerm(holders.term())
-              .addAllReplicas(holders.replicas()));
-    } else if (inner instanceof Request.ChangeOwners change) {
-      proto.setChangeOwners(
-          ChangeOwnersProto.newBuilder()
-              .setSeen(change.seen())
-              .addAllChanges(change.changes().stream().map(RequestEncoder::toProto).toList())
-              .setRevokes(change.revokes()));
-    } else if (inner instanceof Request.Erase erase) {
-      proto.setErase(
-          EraseProto.newBuilder()
-              .setStep(EraseProto.Step.valueOf(erase.step().name()))
-              .setTs(erase.ts()));
-    } else if (inner instanceof Request.Staged staged) {
-      proto.setStaged(
-          StagedProto.newBuilder()
-              .setUpload(staged.upload())
-              .setLength(staged.length())
-              .setOfMove(staged.ofMove()));
-    } else if (!upload(inner, proto)) {
-      proto.setSession(session(inner));
-    }
-    return proto.build();
-  }
-
-  static WriteProto toWriteProto(Request.Write write) {
-    WriteProto.Builder proto = WriteProto.newBuilder();
-    for (Mutation mutation : write.mutations()) {
-      proto.addMutations(toProto(mutation));
-    }
-    for (Update update : write.updates()) {
-      proto.addUpdates(toProto(update));
-    }
-    return proto.build();
-  }
-
-  /** Sets the fields of an upload request; false for any other request. */
-  private static boolean upload(Request request, RequestProto.Builder proto) {
-    switch (request) {
+      case Request.Routes routes ->
+          proto.setRoutes(
+              RoutesProto.newBuilder()
+                  .setReplaced(routes.replaced())
+                  .setPlacement(routes.placement())
+                  .setContent(UnsafeByteOperations.unsafeWrap(routes.content())));
+      case Request.HandOver handOver -> proto.setHandOver(toProto(handOver));
+      case Request.Received received -> {
+        ReceivedProto.Builder mutations = ReceivedProto.newBuilder().setMove(received.move());
+        for (Mutation mutation : received.mutations()) {
+          mutations.addMutations(toProto(mutation));
+        }
+        proto.setReceived(mutations);
+      }
+      case Request.Watermark watermark ->
+          proto.setWatermark(
+              WatermarkProto.newBuilder().setMinRetainedTs(watermark.minRetainedTs()));
+      case Request.Clock clock -> {
+        int kind =
+            switch (clock.kind()) {
+              case OWN -> 0;
+              case FOLLOW -> 1;
+              case LEAP -> 2;
+              case CEILING -> 3;
+            };
+        proto.setClock(ClockProto.newBuilder().setAtLeast(clock.atLeast()).setKind(kind));
+      }
+      case Request.Lease lease -> proto.setLease(LeaseWire.toProto(lease.batch()));
+      case Request.Fence _ -> proto.setFence(FenceProto.getDefaultInstance());
+      case Request.RaiseLevel raise -> proto.setRaiseLevel(raise.level());
+      case Request.BeginHistory begin ->
+          proto.setBeginHistory(
+              BeginHistoryProto.newBuilder()
+                  .setIdHigh(begin.id().getMostSignificantBits())
+                  .setIdLow(begin.id().getLeastSignificantBits())
+                  .setForkAt(begin.forkAt())
+                  .setFoundedAt(begin.foundedAt()));
+      case Request.ReadLeaseHolders holders ->
+          proto.setLeaseHolders(
+              LeaseHoldersProto.newBuilder()
+                  .setTerm(holders.term())
+                  .addAllReplicas(holders.replicas()));
+      case Request.ChangeOwners change ->
+          proto.setChangeOwners(
+              ChangeOwnersProto.newBuilder()
+                  .setSeen(change.seen())
+                  .addAllChanges(change.changes().stream().map(RequestEncoder::toProto).toList())
+                  .setRevokes(change.revokes()));
+      case Request.Erase erase ->
+          proto.setErase(
+              EraseProto.newBuilder()
+                  .setStep(EraseProto.Step.valueOf(erase.step().name()))
+                  .setTs(erase.ts()));
+      case Request.Staged staged ->
+          proto.setStaged(
+              StagedProto.newBuilder()
+                  .setUpload(staged.upload())
+                  .setLength(staged.length())
+                  .setOfMove(staged.ofMove()));
       case Request.Upload upload -> {
         UploadProto.Builder chunks =
             UploadProto.newBuilder()
@@ -191,11 +166,28 @@ final class RequestEncoder {
                   .setLength(replace.length())
                   .setChecksum(replace.checksum()));
       case Request.AbortUpload abort -> proto.setAbortUpload(abort.upload());
-      default -> {
-        return false;
-      }
+      case Request.OpenSession open ->
+          proto.setSession(SessionProto.newBuilder().setOpenMillis(open.timeToLiveMillis()));
+      case Request.KeepAlive keepAlive ->
+          proto.setSession(SessionProto.newBuilder().setKeepAlive(keepAlive.session()));
+      case Request.CloseSession close ->
+          proto.setSession(SessionProto.newBuilder().setClose(close.session()));
+      case Request.Once _ ->
+          throw new IllegalArgumentException(
+              "internal error: a Request.Once must not contain another Request.Once");
     }
-    return true;
+    return proto.build();
+  }
+
+  static WriteProto toWriteProto(Request.Write write) {
+    WriteProto.Builder proto = WriteProto.newBuilder();
+    for (Mutation mutation : write.mutations()) {
+      proto.addMutations(toProto(mutation));
+    }
+    for (Update update : write.updates()) {
+      proto.addUpdates(toProto(update));
+    }
+    return proto.build();
   }
 
   private static HandOverProto toProto(Request.HandOver handOver) {
@@ -216,19 +208,6 @@ final class RequestEncoder {
         .setSequence(once.sequence())
         .setAcknowledgedBelow(once.acknowledgedBelow())
         .build();
-  }
-
-  private static SessionProto session(Request request) {
-    SessionProto.Builder proto = SessionProto.newBuilder();
-    switch (request) {
-      case Request.OpenSession open -> proto.setOpenMillis(open.timeToLiveMillis());
-      case Request.KeepAlive keepAlive -> proto.setKeepAlive(keepAlive.session());
-      case Request.CloseSession close -> proto.setClose(close.session());
-      default ->
-          throw new IllegalArgumentException(
-              "internal error: a Request.Once must not contain another Request.Once");
-    }
-    return proto.build();
   }
 
   static PrepareProto toProto(Request.Prepare prepare) {

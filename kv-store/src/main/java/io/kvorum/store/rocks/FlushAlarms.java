@@ -9,8 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. The thread of a ScheduledThreadPoolExecutor either stays for ever, and with
- * it the class loader of an application, or wakes once in each of its idle times while a task waits.
+ * Implementation notes. An alarm may be a day away. The thread of a ThreadPool would wake every few
+ * seconds meanwhile. It would also outlast the last alarm, and hold the class loader of an
+ * application. And it ends at an OutOfMemoryError, when no other thread may be able to start.
  */
 /**
  * Tells the flushers of a process when their oldest write is due. One thread sleeps until the next

@@ -138,16 +138,16 @@ final class LargePromises {
     for (String key : List.of("a", "b", "c")) {
       var _ = kv.putStream(bytes(prefix + key), value.stream());
     }
-    Commit unused = kv.putStream(bytes(prefix + "a"), longer.stream());
-    unused = kv.put(bytes(prefix + "b"), bytes("small"));
-    unused = kv.delete(bytes(prefix + "c"));
+    var _ = kv.putStream(bytes(prefix + "a"), longer.stream());
+    var _ = kv.put(bytes(prefix + "b"), bytes("small"));
+    var _ = kv.delete(bytes(prefix + "c"));
     for (ReplicatedKv reader : replicas) {
       expect(longer, reader.openStream(bytes(prefix + "a")));
       value("small", reader, prefix + "b");
       value(null, reader, prefix + "c");
       that(reader.openStream(bytes(prefix + "c")) == null, "it is deleted");
     }
-    unused = kv.deletePrefix(bytes(prefix));
+    var _ = kv.deletePrefix(bytes(prefix));
     replicas.forEach(
         reader -> that(reader.openStream(bytes(prefix + "a")) == null, "its prefix is deleted"));
   }
@@ -155,13 +155,13 @@ final class LargePromises {
   private static void undisturbed(List<ReplicatedKv> replicas, String prefix) {
     ReplicatedKv kv = replicas.get(0);
     GeneratedValue old = new GeneratedValue(3, 2 * MIB);
-    Commit unused = kv.putStream(bytes(prefix), old.stream());
+    var _ = kv.putStream(bytes(prefix), old.stream());
     for (ReplicatedKv reader : replicas) {
       LargeValue open = opened(reader.openStream(bytes(prefix)));
-      unused = kv.putStream(bytes(prefix), new GeneratedValue(4, MIB + 1).stream());
-      unused = kv.deletePrefix(bytes(prefix));
+      var _ = kv.putStream(bytes(prefix), new GeneratedValue(4, MIB + 1).stream());
+      var _ = kv.deletePrefix(bytes(prefix));
       expect(old, open);
-      unused = kv.putStream(bytes(prefix), old.stream());
+      var _ = kv.putStream(bytes(prefix), old.stream());
     }
   }
 

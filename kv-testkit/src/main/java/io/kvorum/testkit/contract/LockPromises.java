@@ -126,7 +126,7 @@ final class LockPromises {
         Commit put = guarded.put(bytes(prefix + "a"), bytes("1"));
         equal("1", map.get("a"), "written under the lock, at " + put);
         equal("1", map.guardedBy(lock).putIfAbsent("a", "2"), "a map under the lock");
-        Commit unused = Blocking.join(map.guardedBy(lock).putAsync("a", "3"));
+        var _ = Blocking.join(map.guardedBy(lock).putAsync("a", "3"));
         lock.close();
         refused(LockLostException.class, "put", () -> guarded.put(bytes(prefix), bytes("4")));
         refused(LockLostException.class, "delete", () -> guarded.delete(bytes(prefix + "a")));
@@ -148,7 +148,7 @@ final class LockPromises {
             "a prefix",
             () -> guarded.deletePrefix(bytes(prefix)));
         equal("3", map.get("a"), "as the holder left it");
-        unused = map.clear();
+        var _ = map.clear();
       }
     }
   }

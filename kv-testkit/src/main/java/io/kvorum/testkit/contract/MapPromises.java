@@ -62,9 +62,9 @@ final class MapPromises {
       equal(3L, map.size(), "without the other map");
       equal(1L, map.entries().from("p").to("two").count(), "from p up to two");
     }
-    Commit unused = writer.remove("one");
+    var _ = writer.remove("one");
     equal(null, writer.get("one"), "removed");
-    unused = writer.clear();
+    var _ = writer.clear();
     equal(0L, writer.size(), "cleared");
     equal(9L, map(replicas.get(0), prefix + "b/").get("one"), "the other map");
   }
@@ -107,7 +107,7 @@ final class MapPromises {
       entries.put(i - MANY / 2, "v" + i);
     }
     KvMap<Long, String> writer = replicas.get(0).map(prefix, Codec.int64(), Codec.utf8());
-    Commit unused = writer.putAll(entries);
+    var _ = writer.putAll(entries);
     for (ReplicatedKv kv : replicas) {
       KvMap<Long, String> map = kv.map(prefix, Codec.int64(), Codec.utf8());
       equal(List.copyOf(entries.entrySet()), map.stream().toList(), "all");
@@ -122,7 +122,7 @@ final class MapPromises {
               .filter(entry -> entry.getKey() < 3)
               .count();
       equal(MANY / 2 + 3L, fromOneState, "while others change it");
-      unused = writer.putAll(entries);
+      var _ = writer.putAll(entries);
     }
   }
 

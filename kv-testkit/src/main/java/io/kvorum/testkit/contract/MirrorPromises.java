@@ -172,9 +172,9 @@ final class MirrorPromises {
 
   private static void strangers(List<ReplicatedKv> replicas, String prefix) {
     ReplicatedKv writer = replicas.get(0);
-    Commit unused = writer.put(bytes(prefix + "text"), bytes("three"));
-    unused = writer.putStream(bytes(prefix + "large"), new ByteArrayInputStream(new byte[LARGE]));
-    unused = map(writer, prefix).put("number", 1L);
+    var _ = writer.put(bytes(prefix + "text"), bytes("three"));
+    var _ = writer.putStream(bytes(prefix + "large"), new ByteArrayInputStream(new byte[LARGE]));
+    var _ = map(writer, prefix).put("number", 1L);
     for (ReplicatedKv kv : replicas) {
       try (KvMirror<String, Long> mirror = map(kv, prefix).mirror(100, PATIENCE)) {
         refused(CodecException.class, "another codec's", () -> mirror.get("text"));
@@ -190,7 +190,7 @@ final class MirrorPromises {
     for (long i = 0; i < 10; i++) {
       entries.put("k" + i, i);
     }
-    Commit unused = map.putAll(entries);
+    var _ = map.putAll(entries);
     refused(OverloadedException.class, "too many", () -> map.mirror(9, PATIENCE).close());
     refused(InvalidArgumentException.class, "no limit", () -> map.mirror(0, PATIENCE).close());
     try (KvMirror<String, Long> mirror = map.mirror(10, PATIENCE)) {
@@ -202,7 +202,7 @@ final class MirrorPromises {
             mirror.await(more.timestamp(), PATIENCE);
             equal(0L, mirror.get("k0"), "");
           });
-      unused = map.remove("more");
+      var _ = map.remove("more");
       until("it fits again", () -> canRead(mirror));
       equal(entries, new TreeMap<>(map.getAll(entries.keySet())), "the map");
       equal(10, mirror.size(), "all of it");

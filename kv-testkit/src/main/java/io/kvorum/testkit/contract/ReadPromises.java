@@ -105,7 +105,7 @@ final class ReadPromises {
   }
 
   private static void cursor(List<ReplicatedKv> replicas, String prefix) {
-    Commit unused = write(replicas.get(0), prefix, "1", "a", "b", "c");
+    Commit first = write(replicas.get(0), prefix, "1", "a", "b", "c");
     for (ReplicatedKv kv : replicas) {
       List<String> seen = new ArrayList<>();
       try (MvccCursor cursor =
@@ -118,7 +118,7 @@ final class ReadPromises {
       }
       equal(List.of(prefix + "a=1", prefix + "b=1", prefix + "c=1"), seen, "one state");
       Commit again = write(kv, prefix, "1", "c");
-      equal(true, again.timestamp() > unused.timestamp(), "commits rise");
+      equal(true, again.timestamp() > first.timestamp(), "commits rise");
     }
   }
 

@@ -245,10 +245,10 @@ final class UpdatePromises {
       setting.get(i).accept(DAY.multipliedBy(i + 1));
       equal((long) i, Duration.between(end, map.expiryOf("k").orElseThrow()).toDays(), "days more");
     }
-    Commit unused = map.put("k", 1L);
+    var _ = map.put("k", 1L);
     equal(2L, counter.increment(), "a number without a window");
     equal(Optional.empty(), map.expiryOf("k"), "put makes it permanent");
-    unused = counter.reset();
+    var _ = counter.reset();
     equal(1L, counter.increment(), "a new window");
     that(map.expiryOf("k").isPresent(), "the window ends");
   }

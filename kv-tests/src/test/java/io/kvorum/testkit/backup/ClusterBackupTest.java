@@ -133,14 +133,14 @@ class ClusterBackupTest {
         KvNode other = in("n1").peer("kv-1").group(members).start()) {
       keeper.kv().withTimeout(PATIENCE).put(KEY, KEY);
       KvGroup own = keeper.groups().add("own", members);
-      KvGroup unusedGroup = other.groups().add("far", members);
+      var _ = other.groups().add("far", members);
       try (ClusterBackup kept = keeper.keepClusterBackups(backups(), SELDOM)) {
         eventually(() -> Files.exists(backups().resolve("NEWEST")));
         assertThat(kept.problem()).isEmpty();
       }
       assertThat(backups().resolve("groups")).doesNotExist();
 
-      unusedGroup = other.groups().add("own", members);
+      var _ = other.groups().add("own", members);
       own.kv().withTimeout(PATIENCE).put(KEY, KEY);
       assertThat(keeper.backup(backups())).isNotNull();
     }

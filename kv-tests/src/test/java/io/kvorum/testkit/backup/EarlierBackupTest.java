@@ -121,9 +121,9 @@ class EarlierBackupTest {
     List<String> moments = new ArrayList<>();
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
       node.awaitLeader(Duration.ofSeconds(30));
-      Commit unused = node.kv().putStream(LARGE, new ByteArrayInputStream(new byte[100_000]));
-      unused = node.kv().put(NUMBER, "0".getBytes(UTF_8));
-      moments.add(String.valueOf(unused.timestamp()));
+      var _ = node.kv().putStream(LARGE, new ByteArrayInputStream(new byte[100_000]));
+      Commit zero = node.kv().put(NUMBER, "0".getBytes(UTF_8));
+      moments.add(String.valueOf(zero.timestamp()));
       Path backups = made.resolve("backups");
       try (LogArchiver kept = Archivers.ofFirstGroup(node, backups, Duration.ofDays(1))) {
         await().until(() -> kept.reached().index() > 0);

@@ -367,8 +367,8 @@ class GroupsBackupTest {
         LocalCluster.start(folder.resolve("old"), 2, StableLeader::settings)) {
       KvNode node = cluster.node("n1");
       KvNode other = cluster.node("n2");
-      var unused = node.groups().add("a", "n1=" + cluster.address("n1")).awaitLeader(PATIENCE);
-      unused = other.groups().add("b", "n2=" + cluster.address("n2")).awaitLeader(PATIENCE);
+      var _ = node.groups().add("a", "n1=" + cluster.address("n1")).awaitLeader(PATIENCE);
+      var _ = other.groups().add("b", "n2=" + cluster.address("n2")).awaitLeader(PATIENCE);
       node.groups().route(Routes.all("a").from(bytes("h"), "b"));
       ReplicatedKv kv = other.groups().sharded();
       for (int i = 0; i < ACCOUNTS; i++) {

@@ -25,9 +25,9 @@ final class KeeperCloseTest {
   void aKeeperThatClosesWaitsForItsPruning(@TempDir Path dir) throws IOException {
     Path backups = dir.resolve("backups");
     try (KvNode node = Folders.start(KvNode.builder().dataDir(dir.resolve("data")))) {
-      var unusedCommit = Folders.put(node, "old");
-      var unusedBackup = node.backup(backups);
-      unusedCommit = Folders.put(node, "new");
+      var _ = Folders.put(node, "old");
+      var _ = node.backup(backups);
+      var _ = Folders.put(node, "new");
       Path first = backups.resolve("first");
       Folders.keep(node, first).close();
 

@@ -232,7 +232,7 @@ final class ContentionTest {
                       if (pays) {
                         accounts(kv, "warehouses").in(tx).merge(warehouse, 1L, Long::sum);
                       } else {
-                        Long unusedTax = accounts(kv, "warehouses").in(tx).get(warehouse);
+                        var _ = accounts(kv, "warehouses").in(tx).get(warehouse);
                       }
                       long order = accounts(kv, "districts").in(tx).merge(district, 1L, Long::sum);
                       LockSupport.parkNanos(200_000);
@@ -316,10 +316,10 @@ final class ContentionTest {
     await().until(() -> commits.get() > 30);
     for (ReplicatedKv kv : stores) {
       AtomicInteger writer = new AtomicInteger();
-      long unused = kv.transact(tx -> writer.incrementAndGet() + increment(kv, tx, 1_100));
+      var _ = kv.transact(tx -> writer.incrementAndGet() + increment(kv, tx, 1_100));
       assertThat(writer).as("runs of a writer").hasValueLessThanOrEqualTo(3);
       AtomicInteger reader = new AtomicInteger();
-      unused =
+      var _ =
           kv.transact(tx -> {
             long found = accounts(kv, "hot").in(tx).getOrDefault(0L, 0L);
             LockSupport.parkNanos(100_000_000);

@@ -85,7 +85,7 @@ final class DiagnosisTest {
   private static void spread(LocalCluster cluster) {
     String members = "n2=" + cluster.address("n2") + ",n3=" + cluster.address("n3");
     var _ = cluster.node("n2").groups().add("g", members);
-    String unusedToo = cluster.node("n3").groups().add("g", members).awaitLeader(PATIENCE);
+    var _ = cluster.node("n3").groups().add("g", members).awaitLeader(PATIENCE);
     KvGroups groups = cluster.node("n2").groups();
     groups.route(Routes.all(KvGroups.FIRST));
     groups.move(KeyRange.from(bytes("k")), "g", PATIENCE);
@@ -146,7 +146,7 @@ final class DiagnosisTest {
       try (Lease holder = Lease.open(cluster.node("n2").kv(), PATIENCE);
           Lease waiter = Lease.open(waiting.kv(), PATIENCE)) {
         var _ = holder.lead("election", "n2", PATIENCE);
-        CompletableFuture<?> unusedToo =
+        var _ =
             CompletableFuture.runAsync(
                 () -> waiter.lead("election", "n1", Duration.ofHours(1)),
                 task -> new Thread(task).start());

@@ -72,9 +72,9 @@ final class HotKeyTest {
     cluster = LocalCluster.start(folder, 3, StableLeader::settings);
     String two = "n1=" + cluster.address("n1") + ",n2=" + cluster.address("n2");
     for (KvNode node : cluster.running()) {
-      var unused = node.groups().add("a", cluster.group());
+      var _ = node.groups().add("a", cluster.group());
       if (!node.id().equals("n3")) {
-        unused = node.groups().add("b", two);
+        var _ = node.groups().add("b", two);
       }
     }
     for (KvNode node : cluster.running()) {

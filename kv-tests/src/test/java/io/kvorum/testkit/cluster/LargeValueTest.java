@@ -201,11 +201,11 @@ final class LargeValueTest {
       }
       long now = kv.put("now".getBytes(UTF_8), OTHER).timestamp();
       assertThat(now).isGreaterThan(first.timestamp());
-      Commit unused = kv.putStream(KEY, VALUE.stream(), now + (2_000L << 16));
+      var _ = kv.putStream(KEY, VALUE.stream(), now + (2_000L << 16));
       LargeValue open = kv.openStream("deleted".getBytes(UTF_8));
-      unused = kv.put("overwritten".getBytes(UTF_8), OTHER);
-      unused = kv.delete("deleted".getBytes(UTF_8));
-      unused = kv.deletePrefix("prefix/".getBytes(UTF_8));
+      var _ = kv.put("overwritten".getBytes(UTF_8), OTHER);
+      var _ = kv.delete("deleted".getBytes(UTF_8));
+      var _ = kv.deletePrefix("prefix/".getBytes(UTF_8));
       Commit last = kv.putStream("replaced".getBytes(UTF_8), kept.stream());
 
       for (KvNode node : cluster.running()) {

@@ -187,7 +187,7 @@ final class LockHandovers {
               return true;
             });
         meanwhile.run();
-        var unusedCommit = map(kv).put(lock.name(), lock.token());
+        var _ = map(kv).put(lock.name(), lock.token());
       } else {
         boolean _ =
             kv.guardedBy(lock)

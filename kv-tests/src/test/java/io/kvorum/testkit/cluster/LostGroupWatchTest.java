@@ -80,8 +80,8 @@ final class LostGroupWatchTest {
   }
 
   private static KvNode shard(LocalCluster cluster, KeyRange keys) {
-    String unused = cluster.awaitLeader().id();
-    unused =
+    var _ = cluster.awaitLeader().id();
+    var _ =
         cluster.node("n2").groups().add("g", "n2=" + cluster.address("n2")).awaitLeader(PATIENCE);
     KvNode node = cluster.node("n1");
     node.groups().route(Routes.all(KvGroups.FIRST));

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
@@ -235,7 +234,7 @@ class OneHistoryTest {
     List<KvNode> old = grown(3);
     var _ = old.get(0).backup(folder.resolve("backups"));
     old.forEach(KvNode::close);
-    Commit unusedToo = seeded(1, "r1").restore(folder.resolve("backups"));
+    var _ = seeded(1, "r1").restore(folder.resolve("backups"));
     KvNode restored = ready(seeded(1, "r1"));
     assertThat(ready(seeded(2, "r2")).kv().get(KEY)).isEqualTo(OF_GROUP);
     ready(seeded(3, "r3")).close();

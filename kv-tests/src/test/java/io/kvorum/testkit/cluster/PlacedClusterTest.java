@@ -203,7 +203,7 @@ final class PlacedClusterTest {
     node(0).cluster().createGroup("a", PATIENCE);
     node(0).groups().route(Routes.all("a"));
     awaitVoters(FIRST_THREE);
-    var unused = node(0).groups().sharded().put(bytes("before"), bytes("x"));
+    var _ = node(0).groups().sharded().put(bytes("before"), bytes("x"));
 
     stop(2);
     start(3);
@@ -212,8 +212,8 @@ final class PlacedClusterTest {
     until(() -> node(4).ready().isYes());
     stop(0);
 
-    unused = node(4).kv().put(bytes("after"), bytes("x"));
-    unused = node(4).groups().sharded().put(bytes("after"), bytes("x"));
+    var _ = node(4).kv().put(bytes("after"), bytes("x"));
+    var _ = node(4).groups().sharded().put(bytes("after"), bytes("x"));
     assertThat(node(3).groups().sharded().get(bytes("before"))).isEqualTo(bytes("x"));
   }
 
@@ -247,11 +247,11 @@ final class PlacedClusterTest {
     int lost =
         1 + elsewhere.indexOf(await().atMost(PATIENCE).until(this::votersOfA, elsewhere::contains));
     int other = 3 - lost;
-    var unused = node(0).groups().sharded().put(bytes("kept"), bytes("x"));
-    var unusedMoment = node(0).backup(folder.resolve("backups"));
+    var _ = node(0).groups().sharded().put(bytes("kept"), bytes("x"));
+    var _ = node(0).backup(folder.resolve("backups"));
     stop(lost);
 
-    unused = node(other).groups().restore("a", folder.resolve("backups"));
+    var _ = node(other).groups().restore("a", folder.resolve("backups"));
 
     until(() -> votersOfA().equals(List.of("kv-" + other)));
     start(lost);

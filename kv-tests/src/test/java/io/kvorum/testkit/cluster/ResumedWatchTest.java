@@ -120,10 +120,10 @@ final class ResumedWatchTest {
   }
 
   private static void addBusyGroup(LocalCluster cluster, String members, List<String> hosts) {
-    String unused = cluster.awaitLeader().id();
+    var _ = cluster.awaitLeader().id();
     hosts.forEach(host -> cluster.node(host).groups().add("busy", members));
     KvGroups groups = cluster.node("n1").groups();
-    unused = groups.get("busy").awaitLeader(PATIENCE);
+    var _ = groups.get("busy").awaitLeader(PATIENCE);
     groups.route(Routes.all(KvGroups.FIRST));
     groups.move(KeyRange.prefix("busy/".getBytes(UTF_8)), "busy", PATIENCE);
   }

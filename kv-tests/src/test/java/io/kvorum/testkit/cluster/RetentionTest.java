@@ -46,7 +46,7 @@ class RetentionTest {
       MvccCursor pinned =
           leader.kv().openCursor(KeyRange.all(), false, ReadOptions.at(first.timestamp()));
       long soon = first.timestamp() + 3_000 * MILLI;
-      Commit unused =
+      var _ =
           leader
               .kv()
               .write(
@@ -54,9 +54,9 @@ class RetentionTest {
                       Mutation.put(expires, new byte[1], soon), Mutation.put(kept, new byte[1])));
 
       for (int i = 0; i < 200; i++) {
-        unused = leader.kv().put(kept, ("v" + i).getBytes(UTF_8));
+        var _ = leader.kv().put(kept, ("v" + i).getBytes(UTF_8));
       }
-      unused = leader.kv().delete(gone);
+      var _ = leader.kv().delete(gone);
       for (KvNode node : cluster.running()) {
         MvccStore store = node.store();
         await()

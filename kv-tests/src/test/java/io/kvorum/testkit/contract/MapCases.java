@@ -956,7 +956,7 @@ abstract class MapCases {
           });
     }
     assertThat(texts.keys().page(token, 9).items()).containsExactly("c");
-    try (BackgroundTask unusedLate = stopped.start();
+    try (var _ = stopped.start();
         var _ = running.start()) {
       stopped.awaitCalls("reload [a=1, c=3]");
       texts.put("d", "4");

@@ -74,16 +74,16 @@ final class DiskRun {
       List<String> question = new ArrayList<>(List.of(disk.root().toString()));
       question.addAll(judge);
       question.add(counted.toString());
-      Path unused = Files.createTempFile("kvorum-acks", "");
-      try (ChildJvm child = ChildJvm.startInside(disk, JudgeChild.class, question, unused)) {
+      Path answers = Files.createTempFile("kvorum-acks", "");
+      try (ChildJvm child = ChildJvm.startInside(disk, JudgeChild.class, question, answers)) {
         child.awaitSuccess(LIMIT);
-        List<byte[]> answer = Acknowledgements.read(unused);
+        List<byte[]> answer = Acknowledgements.read(answers);
         return new Result(
             new String(answer.get(0), UTF_8).trim(),
             acknowledged.size(),
             Long.parseLong(new String(answer.get(1), UTF_8)));
       } finally {
-        Files.delete(unused);
+        Files.delete(answers);
         Files.delete(counted);
       }
     } finally {

@@ -120,48 +120,54 @@ final class GroupChild {
 
   private void play(int number, GroupScript.Step step) {
     tellLeader();
-    if (step instanceof GroupScript.Replicated replicated) {
-      awaitUnderWay(UNDER_WAY - 1);
-      ReplicatedKv kv = cluster.node(replicated.through()).kv();
-      underWay.add(
-          send(kv, replicated.writes())
-              .handle((commit, failure) -> acknowledge(number, commit, failure)));
-    } else if (step instanceof GroupScript.Large large) {
-      awaitUnderWay(UNDER_WAY - 1);
-      ReplicatedKv kv = cluster.node(large.through()).kv();
-      byte[] key = large.key().getBytes(UTF_8);
-      underWay.add(
-          CompletableFuture.supplyAsync(() -> kv.putStream(key, large.value().stream()), streams)
-              .handle((commit, failure) -> acknowledge(number, commit, failure)));
-    } else if (step instanceof GroupScript.Broken broken) {
-      awaitUnderWay(UNDER_WAY - 1);
-      ReplicatedKv kv = cluster.node(broken.through()).kv();
-      underWay.add(CompletableFuture.runAsync(() -> breakOff(kv, broken), streams));
-    } else if (step instanceof GroupScript.Local local) {
-      byte[] value = local.value().getBytes(UTF_8);
-      byte[] key = local.key().getBytes(UTF_8);
-      cluster.node(local.node()).localStore().putAt(key, value, number + 1, 0);
-      acks.record(LOCAL + " " + number);
-    } else if (step instanceof GroupScript.Members members) {
-      acks.record(CHANGES + " " + number);
-      underWay.add(
-          CompletableFuture.runAsync(() -> Membership.change(cluster, members.voters()), streams)
-              .thenRun(() -> acks.record(CHANGED + " " + number)));
-    } else if (step instanceof GroupScript.Join) {
-      acks.record(JOINS + " " + number);
-      underWay.add(
-          CompletableFuture.runAsync(this::join, streams)
-              .thenRun(() -> acks.record(JOINED + " " + number)));
-    } else if (step instanceof GroupScript.Stop) {
-      cluster.stop(GroupScript.AWAY);
-    } else if (step instanceof GroupScript.Start) {
-      cluster.start(GroupScript.AWAY);
-    } else if (step instanceof GroupScript.Transfer transfer) {
-      try {
-        cluster.node(transfer.to()).transferLeadership(transfer.to(), TRANSFER_LIMIT);
-      } catch (UnavailableException e) {
-        // Nothing was promised; the writes go on under the leader that is.
-        System.out.println("no transfer to " + transfer.to() + ": " + e.getMessage());
+    switch (step) {
+      case GroupScript.Replicated replicated -> {
+        awaitUnderWay(UNDER_WAY - 1);
+        ReplicatedKv kv = cluster.node(replicated.through()).kv();
+        underWay.add(
+            send(kv, replicated.writes())
+                .handle((commit, failure) -> acknowledge(number, commit, failure)));
+      }
+      case GroupScript.Large large -> {
+        awaitUnderWay(UNDER_WAY - 1);
+        ReplicatedKv kv = cluster.node(large.through()).kv();
+        byte[] key = large.key().getBytes(UTF_8);
+        underWay.add(
+            CompletableFuture.supplyAsync(() -> kv.putStream(key, large.value().stream()), streams)
+                .handle((commit, failure) -> acknowledge(number, commit, failure)));
+      }
+      case GroupScript.Broken broken -> {
+        awaitUnderWay(UNDER_WAY - 1);
+        ReplicatedKv kv = cluster.node(broken.through()).kv();
+        underWay.add(CompletableFuture.runAsync(() -> breakOff(kv, broken), streams));
+      }
+      case GroupScript.Local local -> {
+        byte[] value = local.value().getBytes(UTF_8);
+        byte[] key = local.key().getBytes(UTF_8);
+        cluster.node(local.node()).localStore().putAt(key, value, number + 1, 0);
+        acks.record(LOCAL + " " + number);
+      }
+      case GroupScript.Members members -> {
+        acks.record(CHANGES + " " + number);
+        underWay.add(
+            CompletableFuture.runAsync(() -> Membership.change(cluster, members.voters()), streams)
+                .thenRun(() -> acks.record(CHANGED + " " + number)));
+      }
+      case GroupScript.Join _ -> {
+        acks.record(JOINS + " " + number);
+        underWay.add(
+            CompletableFuture.runAsync(this::join, streams)
+                .thenRun(() -> acks.record(JOINED + " " + number)));
+      }
+      case GroupScript.Stop _ -> cluster.stop(GroupScript.AWAY);
+      case GroupScript.Start _ -> cluster.start(GroupScript.AWAY);
+      case GroupScript.Transfer transfer -> {
+        try {
+          cluster.node(transfer.to()).transferLeadership(transfer.to(), TRANSFER_LIMIT);
+        } catch (UnavailableException e) {
+          // Nothing was promised; the writes go on under the leader that is.
+          System.out.println("no transfer to " + transfer.to() + ": " + e.getMessage());
+        }
       }
     }
   }

@@ -123,22 +123,23 @@ final class StoreChild {
   }
 
   private void maintain(Script.Step step) throws Exception {
-    if (step instanceof Script.Collect collect) {
-      store.compact(collect.ts(), Cancellation.NEVER);
-    } else if (step instanceof Script.Install) {
-      if (wrong != Wrong.REPORTS_APPLIED) {
-        store.installCheckpoint(checkpoints.resolve("c" + taken));
+    switch (step) {
+      case Script.Collect collect -> store.compact(collect.ts(), Cancellation.NEVER);
+      case Script.Install _ -> {
+        if (wrong != Wrong.REPORTS_APPLIED) {
+          store.installCheckpoint(checkpoints.resolve("c" + taken));
+        }
       }
-    } else if (step instanceof Script.Restore) {
-      ByteArrayOutputStream content = new ByteArrayOutputStream();
-      try (MvccSnapshot snapshot = store.snapshot()) {
-        snapshot.writeTo(content);
+      case Script.Restore _ -> {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        try (MvccSnapshot snapshot = store.snapshot()) {
+          snapshot.writeTo(content);
+        }
+        store.restore(new ByteArrayInputStream(content.toByteArray()));
       }
-      store.restore(new ByteArrayInputStream(content.toByteArray()));
-    } else if (step instanceof Script.Flush) {
-      RelaxedStores.flush(store);
-    } else if (step instanceof Script.CompactFiles) {
-      RelaxedStores.compactFiles(store);
+      case Script.Flush _ -> RelaxedStores.flush(store);
+      case Script.CompactFiles _ -> RelaxedStores.compactFiles(store);
+      case Script.Direct _, Script.Group _, Script.Checkpoint _ -> throw new AssertionError(step);
     }
   }
 

@@ -4,7 +4,6 @@ package io.kvorum.testkit.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
@@ -51,7 +50,7 @@ public final class OlderClient {
       byte[] large = new byte[5 << 20];
       large[large.length - 1] = 1;
       byte[] key = "z-large".getBytes(UTF_8);
-      Commit unusedToo = kv.putStream(key, new ByteArrayInputStream(large));
+      var _ = kv.putStream(key, new ByteArrayInputStream(large));
       try (InputStream in = kv.openStream(key)) {
         assertThat(Objects.requireNonNull(in).readAllBytes()).isEqualTo(large);
       }

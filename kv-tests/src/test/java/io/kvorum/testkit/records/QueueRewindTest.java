@@ -188,7 +188,7 @@ class QueueRewindTest {
     await(() -> queue.statistics().depth() == 0);
 
     cluster.stop(lost.id());
-    var unusedCommit = nodes.get(0).groups().restore("jobs", backup);
+    var _ = nodes.get(0).groups().restore("jobs", backup);
 
     assertAllRunAgain(0, 1);
     assertThat(kv.counter("q-done").get()).isEqualTo(3);

@@ -55,7 +55,7 @@ final class Announcements implements Workload {
   }
 
   private void replace(Session session, String name) {
-    try (Announcement<Long> unusedEarlier = register(session, map(session.kv()), name, -1)) {
+    try (var _ = register(session, map(session.kv()), name, -1)) {
       announce(session, map(session.kv()), name);
     }
   }
@@ -67,7 +67,7 @@ final class Announcements implements Workload {
       guarded = map(session.kv()).guardedBy(lock);
       announce(session, guarded, name);
     }
-    try (Announcement<Long> unusedLate = register(session, guarded, name, -1)) {
+    try (var _ = register(session, guarded, name, -1)) {
       load.check(!session.isQuietSince(began), () -> name + " is announced under a lost lock");
     }
   }

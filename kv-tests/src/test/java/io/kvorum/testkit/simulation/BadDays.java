@@ -297,7 +297,7 @@ final class BadDays {
             .cluster(deployment.cluster)
             .peer(first.id, first.address)
             .insecureTransport();
-    var unusedCommit = tool.spawn("main", () -> builder.restore(backup)).join();
+    var _ = tool.spawn("main", () -> builder.restore(backup)).join();
     growFrom(first, key);
     ClusterStatus status = first.call(node -> node.cluster().status()).join();
     if (status.groups().size() > 1

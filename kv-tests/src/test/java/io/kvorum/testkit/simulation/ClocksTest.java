@@ -121,8 +121,8 @@ final class ClocksTest {
 
     private static List<Lease> lockTwice(ReplicatedKv kv) {
       List<Lease> leases = List.of(Lease.open(kv, LONG), Lease.open(kv.guardedBy(any -> {}), LONG));
-      HeldLock unused = leases.get(0).lock("dead", LEASE);
-      unused = leases.get(1).lock("dead too", LEASE);
+      var _ = leases.get(0).lock("dead", LEASE);
+      var _ = leases.get(1).lock("dead too", LEASE);
       return leases;
     }
 

@@ -164,7 +164,7 @@ final class GroupChanges {
             session,
             same -> {
               try (var _ = lease.lock("one", PATIENCE)) {
-                boolean unusedEnd = release.join();
+                var _ = release.join();
               }
             });
     checks.add(() -> {

@@ -118,7 +118,7 @@ final class GroupDays {
 
   private void recover() {
     Machine left = members().get(0);
-    var unusedStop = left.stop().join();
+    var _ = left.stop().join();
     writes.run();
     List<Machine> lost = members();
     lose(lost);

@@ -139,7 +139,7 @@ final class Machine {
             .spawn(
                 "main",
                 () -> {
-                  var unusedEnd = before.join();
+                  var _ = before.join();
                   kernel.note("starts at " + address);
                   return deployment
                       .configure(
@@ -240,7 +240,7 @@ final class Machine {
     if (ending == null) {
       return;
     }
-    var unusedEnd = stopped.join(); // the life before may still be closing in this directory
+    var _ = stopped.join(); // the life before may still be closing in this directory
     if (!ending.equals(life)) {
       return;
     }

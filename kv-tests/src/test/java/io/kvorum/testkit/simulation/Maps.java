@@ -281,7 +281,7 @@ final class Maps implements Workload {
               var entries = view.entrySet().iterator();
               Long first = entries.hasNext() ? entries.next().setValue(value) : null;
               if (entries.hasNext()) {
-                var unusedSecond = entries.next();
+                var _ = entries.next();
                 entries.remove();
               }
               return first;

@@ -196,7 +196,7 @@ final class Operator {
     var _ = running.join();
     isFinishing = true;
     while (!questions.isEmpty()) { // the end of a fault may add one meanwhile
-      var unusedAnswer = questions.remove(0).join();
+      var _ = questions.remove(0).join();
     }
     isFinishing = false;
 

@@ -363,7 +363,7 @@ final class ReadLeasesTest {
       Machine successor =
           nodes.followers().stream().filter(each -> !each.equals(holder)).findFirst().orElseThrow();
       Runnable repair = nodes.isolate(holder);
-      var unusedMove = nodes.handOver(successor).join();
+      var _ = nodes.handOver(successor).join();
       var _ = nodes.write(successor, 1_000);
       repair.run();
     }
@@ -389,7 +389,7 @@ final class ReadLeasesTest {
                 .filter(each -> !each.equals(holder))
                 .findFirst()
                 .orElseThrow();
-        var unusedMove = nodes.handOver(successor).join();
+        var _ = nodes.handOver(successor).join();
         var _ = nodes.write(successor, 600);
       }
       repair.run();
@@ -477,7 +477,7 @@ final class ReadLeasesTest {
       List<Machine> followers = nodes.followers();
       CompletableFuture<?> stopped = followers.get(0).stop();
       assertThat(nodes.write(followers.get(1), 300)).allMatch(millis -> millis < QUICK_MILLIS);
-      var unusedStop = stopped.join();
+      var _ = stopped.join();
       CompletableFuture<Boolean> moved = nodes.handOver(followers.get(2));
       assertThat(nodes.write(followers.get(1), 1_500)).allMatch(millis -> millis < QUICK_MILLIS);
       assertThat(moved).isCompletedWithValue(true);

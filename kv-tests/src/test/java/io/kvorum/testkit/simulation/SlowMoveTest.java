@@ -166,13 +166,13 @@ final class SlowMoveTest {
             byte[] inFirst = tx.get(bytes("a"));
             writeBoth(kv, bytes("run " + runs.incrementAndGet()));
             byte[] inFurther = tx.get(bytes("b"));
-            byte[] unusedMoving = tx.get(bytes("z"));
+            var _ = tx.get(bytes("z"));
             return Arrays.equals(inFirst, inFurther);
           });
 
       assertThat(areEqual).as("two keys that are always written together").isTrue();
       assertThat(runs.get()).as("the runs, which back off").isBetween(2, 100);
-      var unusedEnd = moved.join();
+      var _ = moved.join();
       cluster.close();
     }
 

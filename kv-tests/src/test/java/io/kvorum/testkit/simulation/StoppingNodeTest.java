@@ -84,7 +84,7 @@ final class StoppingNodeTest {
             if (SimProcess.current().equals(process)) {
               reads.add(CompletableFuture.completedFuture(KEY).thenCompose(kv::getAsync));
               for (Machine other : cluster.machines) {
-                Runnable unusedMend = cluster.network.cut(other.name, closing.name);
+                var _ = cluster.network.cut(other.name, closing.name);
               }
             }
           });
@@ -93,7 +93,7 @@ final class StoppingNodeTest {
       var _ = closing.call(node -> node.kv().put(KEY, KEY)).exceptionally(e -> null);
       kernel.sleep(SECOND / 10);
       mend.run();
-      var unusedEnd = closing.stop().join();
+      var _ = closing.stop().join();
       kernel.sleep(20 * SECOND);
 
       assertThat(reads).isNotEmpty();

@@ -71,15 +71,16 @@ final class WatchedCopy implements Watch.Events {
   @Override
   public void next(CommitEvent event) {
     for (Change change : event.changes()) {
-      if (change instanceof Change.Put put) {
-        copy.put(
-            Latin.text(put.key()), new Value(Cell.State.contentOf(put.value()), put.expireAt()));
-      } else if (change instanceof Change.PutLarge put) {
-        copy.put(Latin.text(put.key()), new Value(put.length(), put.expireAt()));
-      } else if (change instanceof Change.Delete delete) {
-        copy.remove(Latin.text(delete.key()));
-      } else if (change instanceof Change.DeletePrefix delete) {
-        copy.keySet().removeIf(key -> key.startsWith(Latin.text(delete.prefix())));
+      switch (change) {
+        case Change.Put put ->
+            copy.put(
+                Latin.text(put.key()),
+                new Value(Cell.State.contentOf(put.value()), put.expireAt()));
+        case Change.PutLarge put ->
+            copy.put(Latin.text(put.key()), new Value(put.length(), put.expireAt()));
+        case Change.Delete delete -> copy.remove(Latin.text(delete.key()));
+        case Change.DeletePrefix delete ->
+            copy.keySet().removeIf(key -> key.startsWith(Latin.text(delete.prefix())));
       }
     }
   }

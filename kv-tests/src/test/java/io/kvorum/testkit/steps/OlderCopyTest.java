@@ -64,7 +64,7 @@ final class OlderCopyTest {
       await().atMost(PATIENCE).until(() -> Files.readString(seen).matches("(?s).*n2 \\d+/2/.*"));
     }
     stop("n3");
-    var unusedToo = kv("n1", PATIENCE).put(KEY, KEY);
+    var _ = kv("n1", PATIENCE).put(KEY, KEY);
     stop("n2");
     DurableFiles.deleteTree(folder.resolve("n2"));
     copy(folder.resolve("copy"), folder.resolve("n2"));

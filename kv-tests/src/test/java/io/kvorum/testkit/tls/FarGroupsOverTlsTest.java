@@ -49,8 +49,8 @@ final class FarGroupsOverTlsTest {
       for (KvNode node : List.of(n1, n2)) {
         var _ = node.awaitLeader(PATIENCE);
       }
-      String unused1 = n1.groups().add("a", members.get(0)).awaitLeader(PATIENCE);
-      String unused2 = n2.groups().add("b", members.get(1)).awaitLeader(PATIENCE);
+      var _ = n1.groups().add("a", members.get(0)).awaitLeader(PATIENCE);
+      var _ = n2.groups().add("b", members.get(1)).awaitLeader(PATIENCE);
       n1.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "b"));
       for (KvNode node : List.of(n1, n2)) {
         ReplicatedKv kv = node.groups().sharded();

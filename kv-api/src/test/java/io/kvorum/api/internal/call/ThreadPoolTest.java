@@ -48,13 +48,13 @@ class ThreadPoolTest {
   @Test
   void aShutdownRunsTheTasksThatAreQueuedOrDueInTheirOrder() throws InterruptedException {
     ThreadPool pool = pool(1);
-    var unused = pool.schedule(mayGoOn::acquireUninterruptibly, 0);
+    var _ = pool.schedule(mayGoOn::acquireUninterruptibly, 0);
     for (int i = 0; i < 3; i++) {
       int number = i;
-      unused = pool.schedule(() -> seen.add(number), 0);
+      var _ = pool.schedule(() -> seen.add(number), 0);
     }
     pool.schedule(() -> seen.add("cancelled"), 0).cancel(false);
-    unused = pool.schedule(() -> seen.add("not due"), Long.MAX_VALUE);
+    var _ = pool.schedule(() -> seen.add("not due"), Long.MAX_VALUE);
     pool.executeAll(List.of(() -> seen.add("a"), () -> seen.add("b")));
 
     pool.shutdown();
@@ -68,9 +68,9 @@ class ThreadPoolTest {
   @Test
   void anAlarmPassesALaterOneAndATaskThatBlocks() throws InterruptedException {
     ThreadPool pool = pool(2);
-    var unused = pool.schedule(() -> seen.add("late"), HOURS.toNanos(1));
-    unused = pool.schedule(mayGoOn::acquireUninterruptibly, MILLISECONDS.toNanos(5));
-    unused = pool.schedule(() -> seen.add("soon"), MILLISECONDS.toNanos(10));
+    var _ = pool.schedule(() -> seen.add("late"), HOURS.toNanos(1));
+    var _ = pool.schedule(mayGoOn::acquireUninterruptibly, MILLISECONDS.toNanos(5));
+    var _ = pool.schedule(() -> seen.add("soon"), MILLISECONDS.toNanos(10));
 
     assertThat(seen.take()).isEqualTo("soon");
     mayGoOn.release();

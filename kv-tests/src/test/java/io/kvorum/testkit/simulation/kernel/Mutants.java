@@ -210,8 +210,7 @@ public final class Mutants {
       while (first > 0 && !source.get(first - 1).matches(".*[;{}]( *//.*)?")) {
         first--;
       }
-      return source.subList(first, line).stream()
-          .anyMatch(text -> text.matches(".* (_|unused\\w*) =.*"));
+      return source.subList(first, line).stream().anyMatch(text -> text.matches(".* _ =.*"));
     }
 
     @Override

@@ -30,8 +30,8 @@ final class Watchdog {
    */
   static void prepare() {
     Thread self = Thread.currentThread();
-    long unusedTime = THREADS.getThreadCpuTime(self.threadId());
-    Thread.State unusedState = self.getState();
+    var _ = THREADS.getThreadCpuTime(self.threadId());
+    var _ = self.getState();
     try {
       var _ = new CountDownLatch(1).await(1, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {

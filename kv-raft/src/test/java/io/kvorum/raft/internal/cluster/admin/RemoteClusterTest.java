@@ -82,7 +82,7 @@ class RemoteClusterTest {
       try (MvccCursor cursor =
           remote.openCursor(KeyRange.all(), true, ReadOptions.linearizable())) {
         while (cursor.next()) {
-          unused(node.kv().delete(key("k1000"))); // is not seen: it is all of one moment
+          var _ = node.kv().delete(key("k1000")); // is not seen: it is all of one moment
           found.add(cursor.entry());
         }
       }
@@ -177,10 +177,6 @@ class RemoteClusterTest {
 
   private static String addressOf(KvNode node) {
     return Objects.requireNonNull(node.members().get("n1")).address();
-  }
-
-  private static void unused(Commit commit) {
-    assertThat(commit).isNotNull();
   }
 
   private static byte[] key(String text) {

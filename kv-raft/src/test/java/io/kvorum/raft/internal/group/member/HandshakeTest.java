@@ -67,14 +67,14 @@ class HandshakeTest {
   @Test
   void aReplicaThatHasMovedIsFollowedAlsoAfterARestart() throws IOException {
     Handshake first = started();
-    PeerAnswer unused = first.answer(greeting("n2", 1, "host:1", "n1", "n2", "n3"));
+    var _ = first.answer(greeting("n2", 1, "host:1", "n1", "n2", "n3"));
     assertThat(moved).as("the settings may name it otherwise").isEmpty();
-    unused = first.answer(greeting("n2", 2, "host:2", "n1", "n2", "n3"));
+    var _ = first.answer(greeting("n2", 2, "host:2", "n1", "n2", "n3"));
     assertThat(moved).containsExactly(Map.entry("n2", "host:2"));
-    unused = first.answer(greeting("n2", 1, "host:1", "n1", "n2", "n3"));
+    var _ = first.answer(greeting("n2", 1, "host:1", "n1", "n2", "n3"));
     assertThat(moved).as("an older copy").containsExactly(Map.entry("n2", "host:2"));
     assertThat(PeerIncarnations.open(folder).moved()).containsExactly(Map.entry("n2", "host:2"));
-    unused = started().answer(greeting("n2", 3, "host:1", "n1", "n2", "n3"));
+    var _ = started().answer(greeting("n2", 3, "host:1", "n1", "n2", "n3"));
     assertThat(moved).as("it has moved back").containsExactly(Map.entry("n2", "host:1"));
   }
 

@@ -42,10 +42,10 @@ class HostProcessTest {
     Set<Thread> before = keepingAlive();
     try (KvNode node = KvNode.open(dir)) {
       assertThat(node.awaitLeader(Duration.ofSeconds(20))).isEqualTo(node.id());
-      var unused = node.kv().put(KEY, KEY);
-      unused = node.kv().putAsync(KEY, KEY).join();
-      long unusedTs = node.kv().transact(Transaction::readTimestamp);
-      var unusedPosition = node.checkpoint(Duration.ofSeconds(20));
+      var _ = node.kv().put(KEY, KEY);
+      var _ = node.kv().putAsync(KEY, KEY).join();
+      var _ = node.kv().transact(Transaction::readTimestamp);
+      var _ = node.checkpoint(Duration.ofSeconds(20));
       await()
           .pollInSameThread()
           .atMost(20, TimeUnit.SECONDS)

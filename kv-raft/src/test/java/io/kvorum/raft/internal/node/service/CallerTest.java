@@ -138,8 +138,8 @@ final class CallerTest {
           }
         };
     for (int i = 0; i < 100; i++) {
-      var unused = paused.scan(threads::add, cold, ResultProto::getDefaultInstance);
-      unused = other.scan(threads::add, Prefetching.NONE, ResultProto::getDefaultInstance);
+      var _ = paused.scan(threads::add, cold, ResultProto::getDefaultInstance);
+      var _ = other.scan(threads::add, Prefetching.NONE, ResultProto::getDefaultInstance);
     }
     assertThat(prefetchers).hasSize(Caller.COLD_READS);
     assertThat(threads).hasSize(Caller.READS);
