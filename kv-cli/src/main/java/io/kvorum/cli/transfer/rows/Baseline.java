@@ -60,13 +60,17 @@ record Baseline(int table, int key, int expiry, long fields) {
     Map<String, Object> fields = new TreeMap<>();
     row.fields()
         .forEach((name, value) -> {
-          if (value instanceof Json.Numeral number && PADDED.matcher(number.text()).find()) {
+          if (value instanceof Json.Numeral number && isPadded(number.text())) {
             fields.put(name, new Json.Numeral(number.text().replaceFirst("\\.?0+$", "")));
           } else if (value != null) {
             fields.put(name, value);
           }
         });
     return ByteBuffer.wrap(Hashes.sha256().digest(Json.bytes(fields))).getLong();
+  }
+
+  private static boolean isPadded(String number) {
+    return number.indexOf('.') >= 0 && PADDED.matcher(number).find();
   }
 
   boolean isOf(Rows rows) {
