@@ -42,7 +42,7 @@ final class LeaderClock {
     long now = epochMillis.getAsLong() << LOGICAL_BITS;
     checkAhead(command.clockHint(), now);
     for (Request request : command.requests()) {
-      Request inner = request instanceof Request.Once once ? once.request() : request;
+      Request inner = request.unnumbered();
       if (inner instanceof Request.Clock clock && clock.kind() != Request.Clock.Kind.LEAP) {
         checkAhead(clock.atLeast(), now);
       } else if (inner instanceof Request.HandOver handOver) {

@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.internal.call.CriticalPath;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.fsm.interpret.AppliedChecksum;
 import io.kvorum.fsm.interpret.ExpiredLease;
@@ -230,7 +231,8 @@ public final class ApplyLoop {
     List<ApplyItem> group = List.of();
     try {
       for (group = queue.take(gathers); !group.isEmpty(); group = queue.take(gathers)) {
-        apply(group);
+        List<ApplyItem> taken = group;
+        CriticalPath.run(() -> apply(taken));
         queue.done();
       }
     } catch (Throwable t) {

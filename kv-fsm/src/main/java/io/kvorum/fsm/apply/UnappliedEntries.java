@@ -203,7 +203,7 @@ public final class UnappliedEntries {
     begunIndex = index;
     for (int i = 0; i < outcomes.size(); i++) {
       Request request = command.requests().get(i);
-      Request inner = request instanceof Request.Once once ? once.request() : request;
+      Request inner = request.unnumbered();
       nextExpiry = maySetExpiry(inner) ? 0 : nextExpiry;
       nextLeaseEnd = Math.min(nextLeaseEnd, Footprint.firstLeaseEnd(inner, outcomes.get(i)));
       if (inner instanceof Request.Prepare prepare

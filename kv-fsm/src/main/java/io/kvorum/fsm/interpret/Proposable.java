@@ -23,7 +23,7 @@ public final class Proposable {
    */
   public static void check(Command command) {
     for (Request request : command.requests()) {
-      Request inner = request instanceof Request.Once once ? once.request() : request;
+      Request inner = request.unnumbered();
       if (inner instanceof Request.BeginHistory begin && begin.forkAt() != 0) {
         throw new InvalidArgumentException("only a restore or a recovery forks a history");
       }

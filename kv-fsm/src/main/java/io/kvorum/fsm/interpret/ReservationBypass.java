@@ -60,7 +60,7 @@ public final class ReservationBypass {
     List<Request> rewritten = null;
     for (int i = 0; i < command.requests().size(); i++) {
       Request request = command.requests().get(i);
-      Request raised = raise(request instanceof Request.Once once ? once.request() : request, hint);
+      Request raised = raise(request.unnumbered(), hint);
       // Without a sequence number, a repeated Prepare must equal the first one.
       if (raised != null && request instanceof Request.Once once) {
         rewritten = rewritten == null ? new ArrayList<>(command.requests()) : rewritten;

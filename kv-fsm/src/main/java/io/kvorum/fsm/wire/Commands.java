@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.wire.WireProto.CommandProto;
 import io.kvorum.fsm.wire.WireProto.RequestProto;
@@ -139,6 +140,18 @@ public final class Commands {
   public static Command decode(ByteString bytes) {
     Command puts = PlainPuts.decode(bytes);
     return puts == null ? decodeAny(bytes) : puts;
+  }
+
+  /**
+   * The requests of a command that is looked at before its apply. A command that {@link #decode}
+   * refuses has none: the leader refuses it in turn, or the apply stops.
+   */
+  public static List<Request> requestsOf(ByteString bytes) {
+    try {
+      return decode(bytes).requests();
+    } catch (KvException | IllegalArgumentException e) {
+      return List.of();
+    }
   }
 
   /** As {@link #decode}, through protobuf's messages. */

@@ -96,6 +96,11 @@ public sealed interface Request {
     return 1;
   }
 
+  /** The request within a {@link Once}; any other request itself. */
+  default Request unnumbered() {
+    return this;
+  }
+
   private static int levelOf(TransactionRequest transaction) {
     if (!transaction.updates().isEmpty()) {
       return UPDATES_LEVEL;
@@ -465,6 +470,11 @@ public sealed interface Request {
     @Override
     public int level() {
       return request.level();
+    }
+
+    @Override
+    public Request unnumbered() {
+      return request;
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
+import io.kvorum.api.internal.call.CriticalPath;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.ThreadPool;
 import java.util.UUID;
@@ -370,7 +371,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
   private void run(Runnable task) {
     try {
       if (!closed) {
-        task.run();
+        CriticalPath.run(task);
       }
     } catch (RuntimeException | Error e) {
       report(e);

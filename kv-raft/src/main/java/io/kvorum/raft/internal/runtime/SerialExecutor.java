@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  * reported.
  *
  * <p>Invariants: (1) a step sees all that earlier steps did, and never runs inside another; (2) no
- * thread waits for the owner; (3) the owner is never a virtual thread; (4) an owner leaves after a
- * bounded number of steps, and a thread of the node takes over.
+ * thread waits for the owner; (3) the owner is never a virtual or an unfit thread; (4) an owner
+ * leaves after a bounded number of steps, and a thread of the node takes over.
  */
 public final class SerialExecutor implements Executor {
 
   static final int MOST_STEPS = 256;
 
   private final Scheduler scheduler;
-  private final boolean mayBlock;
+  private final BooleanSupplier isUnfit;
   private final Queue<Runnable> steps = new ConcurrentLinkedQueue<>();
   private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
   private final AtomicBoolean isRelayed = new AtomicBoolean();
@@ -31,11 +32,12 @@ public final class SerialExecutor implements Executor {
   private Runnable sequel = SerialExecutor::nothing; // of the owner
 
   /**
-   * @param mayBlock whether a step may wait for the disk, so that no event loop may be the owner
+   * @param isUnfit whether the steps would hold the calling thread up, so that it is not to own
+   *     them
    */
-  public SerialExecutor(Scheduler scheduler, boolean mayBlock) {
+  public SerialExecutor(Scheduler scheduler, BooleanSupplier isUnfit) {
     this.scheduler = scheduler;
-    this.mayBlock = mayBlock;
+    this.isUnfit = isUnfit;
   }
 
   @Override
@@ -81,7 +83,7 @@ public final class SerialExecutor implements Executor {
   private boolean own(Runnable first, int most) {
     Thread self = Thread.currentThread();
     if (self.isVirtual()
-        || (mayBlock && Scheduler.isOnEventLoop())
+        || isUnfit.getAsBoolean()
         || owner.get() != null
         || !owner.compareAndSet(null, self)) {
       return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.CriticalPath;
 import io.kvorum.api.internal.call.Daemons;
 import io.kvorum.api.internal.call.ThreadPool;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,7 @@ final class Timeouts {
   static <T extends @Nullable Object> CompletableFuture<T> unlessDone(
       CompletableFuture<T> future, long time, TimeUnit unit, Runnable action) {
     if (!future.isDone()) {
-      Future<?> alarm = schedule(action, unit.toNanos(time));
+      Future<?> alarm = schedule(() -> CriticalPath.run(action), unit.toNanos(time));
       var _ = future.handle((result, error) -> alarm.cancel(false));
     }
     return future;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 final class SerialExecutorTest {
 
   private final Scheduler scheduler = new ManualClock().scheduler();
-  private final SerialExecutor serial = new SerialExecutor(scheduler, false);
+  private final SerialExecutor serial = new SerialExecutor(scheduler, () -> false);
   private final List<Object> seen = new ArrayList<>(); // only steps change it
 
   @AfterEach

@@ -240,7 +240,7 @@ public final class RestorePlan {
     ByteString bytes = entry.command();
     return bytes != null
         && Commands.decode(bytes).requests().stream()
-            .map(request -> request instanceof Request.Once once ? once.request() : request)
+            .map(Request::unnumbered)
             .anyMatch(request -> request instanceof Request.Routes routes && !routes.placement());
   }
 

@@ -11,7 +11,8 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.read.TimestampSource;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -29,7 +30,7 @@ import java.util.function.Function;
 public final class GroupOutcomes {
 
   private final Function<Deadline, StoreReader> store;
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final TimestampSource readTimestamps;
   private final CallThreads threads;
   private final Lifecycle lifecycle;
@@ -39,12 +40,12 @@ public final class GroupOutcomes {
    */
   public GroupOutcomes(
       Function<Deadline, StoreReader> store,
-      Submitter submitter,
+      WritePipeline pipeline,
       TimestampSource readTimestamps,
       CallThreads threads,
       Lifecycle lifecycle) {
     this.store = store;
-    this.submitter = submitter;
+    this.pipeline = pipeline;
     this.readTimestamps = readTimestamps;
     this.threads = threads;
     this.lifecycle = lifecycle;
@@ -66,8 +67,8 @@ public final class GroupOutcomes {
       return CompletableFuture.completedFuture(known);
     }
     Request fence = new Request.Once(id.session(), id.sequence(), 0, new Request.Fence());
-    return submitter
-        .submit(Commands.of(fence), deadline)
+    return pipeline
+        .submit(WriteKind.REPEATABLE, Commands.of(fence), deadline)
         .thenApply(reply -> reply.outcomes().get(0))
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(asOfARead(error)));
   }

@@ -20,7 +20,8 @@ import io.kvorum.raft.internal.group.raft.KnownLevel;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.write.MoveThrottle;
 import io.kvorum.raft.internal.group.write.PendingWrite;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Lifecycle;
@@ -44,7 +45,7 @@ public final class GroupWrites {
   /** A body that begins on an older snapshot may count an expiry from a time long ago. */
   private static final long OLD_SNAPSHOT_MILLIS = 1_000;
 
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final KnownLevel level;
   private final LongSupplier now;
   private final WriteLimits limits;
@@ -57,13 +58,13 @@ public final class GroupWrites {
    * @param blobs stores the bytes of large values on the voters
    */
   public GroupWrites(
-      Submitter submitter,
+      WritePipeline pipeline,
       KnownLevel level,
       LongSupplier now,
       WriteLimits limits,
       Lifecycle lifecycle,
       BlobReplicator blobs) {
-    this.submitter = submitter;
+    this.pipeline = pipeline;
     this.level = level;
     this.now = now;
     this.limits = limits;
@@ -244,13 +245,13 @@ public final class GroupWrites {
    * tail shows it. For a follower's transaction that is about to wait for it.
    */
   long ownCommitToAwait() {
-    submitter.awaitsOwnCommits();
+    pipeline.awaitsOwnCommits();
     return arbiter().tail().isWhole() ? 0 : lastOwnCommitTs.get();
   }
 
   /**
    * Has the log carry out a request once, however often it is sent. Completes with the request's
-   * outcome of any kind, or fails as {@link Submitter#write} does.
+   * outcome of any kind, or fails as {@link WritePipeline#write} does.
    */
   public PendingWrite carryOut(Request request, Deadline deadline) {
     return carryOut(request, null, deadline);
@@ -259,8 +260,7 @@ public final class GroupWrites {
   /**
    * As {@link #carryOut(Request, Deadline)}.
    *
-   * @param callInDoubt see {@link Submitter#write(ByteString, Submitter.Condition, boolean,
-   *     CompletableFuture, Deadline)}
+   * @param callInDoubt see {@link WritePipeline#write}
    */
   public PendingWrite carryOut(
       Request request, @Nullable CompletableFuture<Boolean> callInDoubt, Deadline deadline) {
@@ -281,19 +281,19 @@ public final class GroupWrites {
       @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
     if (StagedWrite.isNeeded(request, encoded, limits)) {
-      return new StagedWrite(submitter, limits, request, encoded, deadline)
+      return new StagedWrite(pipeline, limits, request, encoded, deadline)
           .begin(conditionOf(request), callInDoubt);
     }
     boolean mayBeRefused = isRun || !(request instanceof Request.OnePhase);
-    return submitter.write(encoded, conditionOf(request), mayBeRefused, callInDoubt, deadline);
+    return pipeline.write(encoded, conditionOf(request), mayBeRefused, callInDoubt, deadline);
   }
 
   /** See {@link GroupClient#urgently}. */
   CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
-    return submitter.urgent(Commands.of(request), conditionOf(request), deadline);
+    return pipeline.submit(WriteKind.URGENT, Commands.of(request), conditionOf(request), deadline);
   }
 
-  private Submitter.Condition conditionOf(Request request) {
+  private WritePipeline.Condition conditionOf(Request request) {
     int needed = request.level();
     return () -> level.obstacleTo(needed);
   }
@@ -303,11 +303,11 @@ public final class GroupWrites {
     return level.obstacleTo(needed);
   }
 
-  /** Submits a batch of a lease, see {@link Submitter#lease}. */
+  /** Submits a batch of a lease, see {@link WriteKind#SIGN_OF_LIFE}. */
   public CompletableFuture<LeaseReply> lease(LeaseBatch batch, Deadline deadline) {
     Request request = new Request.Lease(batch);
-    return submitter
-        .lease(Commands.of(request), conditionOf(request), deadline)
+    return pipeline
+        .submit(WriteKind.SIGN_OF_LIFE, Commands.of(request), conditionOf(request), deadline)
         .thenApply(reply -> {
           if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
             return leased.reply();
@@ -316,17 +316,17 @@ public final class GroupWrites {
         });
   }
 
-  /** See {@link Submitter#throttle}. */
+  /** See {@link WritePipeline#throttle}. */
   public MoveThrottle throttle() {
-    return submitter.throttle();
+    return pipeline.throttle();
   }
 
   public Arbiter arbiter() {
-    return submitter.arbiter();
+    return pipeline.arbiter();
   }
 
   public Scheduler scheduler() {
-    return submitter.scheduler();
+    return pipeline.scheduler();
   }
 
   /** The checks for this node's writes. */

@@ -15,7 +15,8 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.write.PendingWrite;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
@@ -30,27 +31,29 @@ import org.jspecify.annotations.Nullable;
  * a time. Then one short numbered request, {@link Request.Staged}, executes the staged request.
  * Only this last request can take effect, so only its outcome can be in doubt. Never blocks.
  */
-final class StagedWrite {
+final class StagedWrite implements PendingWrite {
 
   private static final int ENTRY_BYTES = LargeWrite.PART_CHUNKS * LargeWrite.CHUNK_BYTES;
   private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(10);
 
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final WriteLimits limits;
   private final ByteString request;
   private final Request content;
   private final Deadline deadline;
   private final CompletableFuture<Long> upload = new CompletableFuture<>();
-  private volatile boolean hasFailed;
+  private final CompletableFuture<Reply> executed = new CompletableFuture<>();
+  private final CompletableFuture<Reply> told = executed.thenCompose(this::afterOutline);
+  private @Nullable PendingWrite last; // guarded by this
 
   StagedWrite(
-      Submitter submitter,
+      WritePipeline pipeline,
       WriteLimits limits,
       Request content,
       ByteString request,
       Deadline deadline) {
     this.content = content;
-    this.submitter = submitter;
+    this.pipeline = pipeline;
     this.limits = limits;
     this.request = request;
     this.deadline = deadline;
@@ -90,41 +93,53 @@ final class StagedWrite {
         .orElse(0);
   }
 
-  /** Starts the write; call once. Throws and ends as {@link Submitter#write}. */
+  /** Starts the write; call once. Throws and ends as {@link WritePipeline#write}. */
   PendingWrite begin(
-      Submitter.Condition condition, @Nullable CompletableFuture<Boolean> callInDoubt) {
-    Submitter.checkLength(request.size() + CommandPart.NUMBER_BYTES, limits.writeBytes());
-    PendingWrite write =
-        submitter.writeAfter(
-            request.size(),
-            () ->
-                CompletableFuture.completedFuture(condition)
-                    .thenCompose(first -> send(0, 0, first))
-                    .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e))),
-            content instanceof Request.Write,
-            callInDoubt,
-            deadline);
-    CompletableFuture<Reply> _ =
-        write
-            .reply()
-            .whenComplete((reply, error) -> {
-              if (error != null) {
-                hasFailed = true;
-                CompletableFuture<Void> _ = upload.thenAccept(this::abort);
-              }
-            });
-    CompletableFuture<Reply> told = write.reply().thenCompose(this::afterOutline);
-    return new PendingWrite() {
-      @Override
-      public CompletableFuture<Reply> reply() {
-        return told;
-      }
+      WritePipeline.Condition condition, @Nullable CompletableFuture<Boolean> callInDoubt) {
+    WritePipeline.checkLength(request.size() + CommandPart.NUMBER_BYTES, limits.writeBytes());
+    Runnable leave = pipeline.delay(request.size());
+    var _ =
+        CompletableFuture.completedFuture(condition)
+            .thenCompose(first -> send(0, 0, first))
+            .exceptionallyCompose(e -> CompletableFuture.failedFuture(explained(e)))
+            .whenComplete((_, _) -> leave.run())
+            .thenCompose(staged -> execute(staged, callInDoubt))
+            .handle((reply, error) ->
+                error == null
+                    ? executed.complete(reply)
+                    : executed.completeExceptionally(CompletionCause.of(error)));
+    var _ =
+        executed.whenComplete((_, error) -> {
+          if (error != null) {
+            var _ = upload.thenAccept(this::abort);
+          }
+        });
+    return this;
+  }
 
-      @Override
-      public KvException giveUp(String why, @Nullable Throwable cause) {
-        return write.giveUp(why, cause);
-      }
-    };
+  private synchronized CompletableFuture<Reply> execute(
+      ByteString staged, @Nullable CompletableFuture<Boolean> callInDoubt) {
+    if (executed.isDone()) { // it was given up
+      return executed;
+    }
+    boolean isPlain = content instanceof Request.Write; // so it yields to a call that reserves
+    last = pipeline.write(staged, WritePipeline.Condition.NONE, isPlain, callInDoubt, deadline);
+    return last.reply();
+  }
+
+  @Override
+  public CompletableFuture<Reply> reply() {
+    return told;
+  }
+
+  @Override
+  public synchronized KvException giveUp(String why, @Nullable Throwable cause) {
+    if (last != null) {
+      return last.giveUp(why, cause);
+    }
+    KvException end = new UnavailableException(why + "; nothing was written", cause);
+    executed.completeExceptionally(end);
+    return end;
   }
 
   /*
@@ -145,13 +160,17 @@ final class StagedWrite {
     }
     return CompletableFuture.completedFuture(ReservationBypass.outlineOf(run, conflict.key()))
         .thenCompose(outline ->
-            submitter.write(Commands.request(outline), Submitter.Condition.NONE, deadline).reply())
+            pipeline
+                .write(
+                    Commands.request(outline), WritePipeline.Condition.NONE, true, null, deadline)
+                .reply())
         .handle((lost, error) -> reply);
   }
 
   /* Sends all bytes from an offset on, and completes with the request that executes the upload. */
-  private CompletableFuture<ByteString> send(long name, int offset, Submitter.Condition condition) {
-    if (hasFailed) {
+  private CompletableFuture<ByteString> send(
+      long name, int offset, WritePipeline.Condition condition) {
+    if (executed.isDone()) {
       return CompletableFuture.failedFuture(
           new UnavailableException(
               "the write was abandoned because the caller is no longer waiting for it", null));
@@ -167,8 +186,8 @@ final class StagedWrite {
     Request next =
         new Request.Upload(
             name, offset / LargeWrite.CHUNK_BYTES, chunks, limits.uploadTimeToLive().toMillis());
-    return submitter
-        .write(Commands.request(next), condition, deadline)
+    return pipeline
+        .write(Commands.request(next), condition, true, null, deadline)
         .reply()
         .thenCompose(reply -> {
           Outcome outcome = reply.outcomes().get(0);
@@ -190,8 +209,9 @@ final class StagedWrite {
    * upload expires. */
   private void abort(long name) {
     var _ =
-        submitter.submit(
+        pipeline.submit(
+            WriteKind.REPEATABLE,
             Commands.of(new Request.AbortUpload(name)),
-            submitter.scheduler().deadline(ABORT_TIMEOUT));
+            pipeline.scheduler().deadline(ABORT_TIMEOUT));
   }
 }

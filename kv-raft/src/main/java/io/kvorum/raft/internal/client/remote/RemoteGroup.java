@@ -34,7 +34,7 @@ import io.kvorum.raft.internal.group.watch.CommitSource;
 import io.kvorum.raft.internal.group.watch.IdleWait;
 import io.kvorum.raft.internal.group.watch.WatchedGroups;
 import io.kvorum.raft.internal.group.write.ReserveGate;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
@@ -91,7 +91,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final Failover members;
   private final RemoteFeed feed;
   private final RemoteStore store;
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final RemoteLevel level;
   private final GroupWrites writes;
   private final LargeReads large;
@@ -134,8 +134,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.members = new Failover(leaderCache, this::askMember, scheduler, lifecycle, denial);
     this.feed = new RemoteFeed(members);
     this.store = new RemoteStore(members, READ);
-    this.submitter =
-        new Submitter(
+    this.pipeline =
+        new WritePipeline(
             new ToLeader(),
             scheduler,
             new ReserveGate(context.blobs().reserve(), keys -> 0),
@@ -146,7 +146,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.level = new RemoteLevel(members);
     this.writes =
         new GroupWrites(
-            submitter,
+            pipeline,
             level,
             () -> Math.max(LogTime.ofMillis(millis()), members.reached()),
             limits,
@@ -165,8 +165,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             context.scheduler());
     this.reads = reads(Scope.GROUP, (options, deadline) -> {});
     this.outcomes =
-        new GroupOutcomes(
-            store::until, submitter, reads.timestamps(), context.threads(), lifecycle);
+        new GroupOutcomes(store::until, pipeline, reads.timestamps(), context.threads(), lifecycle);
     level.askInBackground(); // so that the first write need not wait for it
   }
 
@@ -605,14 +604,14 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** Ends the sessions of its writes, which would otherwise expire. Bounded. */
   public void endSessions() {
-    submitter.sessions().close(lifecycle::refusal, SESSIONS_END);
+    pipeline.sessions().close(lifecycle::refusal, SESSIONS_END);
   }
 
   /** Ends the pending calls. */
   @Override
   public void close() {
     if (lifecycle.close()) {
-      submitter.stop(lifecycle::refusal);
+      pipeline.stop(lifecycle::refusal);
       feed.close(lifecycle::refusal);
       members.close();
       links.close();

@@ -6,7 +6,7 @@ import io.kvorum.raft.internal.group.maintenance.SnapshotHolds;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.watch.Watches;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Instant;
 import java.util.Collections;
@@ -22,7 +22,7 @@ public final class Statistics {
   private final String cluster;
   private final RaftGroup server;
   private final AppliedWaiters applied;
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final Watches watches;
   private final SnapshotHolds holds;
   private final Counts counts;
@@ -39,7 +39,7 @@ public final class Statistics {
       String cluster,
       RaftGroup server,
       AppliedWaiters applied,
-      Submitter submitter,
+      WritePipeline pipeline,
       Watches watches,
       SnapshotHolds holds,
       Counts counts,
@@ -51,7 +51,7 @@ public final class Statistics {
     this.cluster = cluster;
     this.server = server;
     this.applied = applied;
-    this.submitter = submitter;
+    this.pipeline = pipeline;
     this.watches = watches;
     this.holds = holds;
     this.counts = counts;
@@ -66,7 +66,7 @@ public final class Statistics {
         server.self(),
         cluster,
         raft(),
-        submitter.inFlight(),
+        pipeline.inFlight(),
         counts.transactions(),
         watches.now(),
         memory.get(),

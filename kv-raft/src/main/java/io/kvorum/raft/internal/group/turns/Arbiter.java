@@ -175,7 +175,7 @@ public final class Arbiter {
   public @Nullable PendingRequest read(CommandPart command, boolean leads) {
     List<Request> requests =
         tail.isKept() && (leads || command.mostBytes() <= Tail.MAX_REQUEST_BYTES)
-            ? Tail.decode(command.command())
+            ? Commands.requestsOf(command.command())
             : List.of();
     if (requests.size() != 1) {
       return null;
@@ -211,8 +211,8 @@ public final class Arbiter {
 
   /* The keys of a staged write are in its upload, so they may be any. */
   private static boolean endsUploadTo(CommandPart command, Predicate<byte[]> keys) {
-    return Tail.decode(command.command()).stream()
-        .map(Tail::inner)
+    return Commands.requestsOf(command.command()).stream()
+        .map(Request::unnumbered)
         .anyMatch(request ->
             (request instanceof Request.Staged staged && !staged.ofMove())
                 || (request instanceof Request.FinishUpload end && keys.test(end.key())));

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.turns;
 
+import static io.kvorum.fsm.wire.Commands.requestsOf;
+import static io.kvorum.fsm.wire.TransactionRequest.BLIND;
 import static io.kvorum.raft.internal.group.turns.PendingRequest.NOT_COMMITTED;
 import static io.kvorum.raft.internal.group.turns.PendingRequest.NOWHERE;
 
-import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KvException;
 import io.kvorum.api.internal.call.ShortLock;
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
@@ -106,8 +105,7 @@ public final class Tail {
   private final Queue<Entry> unread = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong missedIndex = new AtomicLong(); // of the last entry that was not read
-  private final AtomicLong missedTs =
-      new AtomicLong(); // of the last commit that is not in the tail
+  private final AtomicLong missedTs = new AtomicLong(); // of the last commit that it lacks
   private volatile boolean hasReplica;
   private volatile long carriedIndex;
   private volatile long carriedTs; // of the last commit that has changed keys
@@ -191,7 +189,8 @@ public final class Tail {
     }
   }
 
-  boolean isKept() {
+  /** Whether requests are judged at all. */
+  public boolean isKept() {
     return isKept;
   }
 
@@ -353,41 +352,26 @@ public final class Tail {
     }
   }
 
-  /** The requests of a command; none if it is malformed. */
-  static List<Request> decode(ByteString command) {
-    try {
-      return Commands.decode(command).requests();
-    } catch (KvException | InvalidArgumentException e) {
-      return List.of(); // the leader refuses it, or the apply stops
-    }
-  }
-
   /** Null unless it is a write or a transaction of at most so many bytes. */
   @Nullable PendingRequest parse(Request request, long maxBytes) {
     RequestName id = idOf(request);
-    TransactionRequest transaction = id == null ? null : transactionOf(id, inner(request));
+    TransactionRequest transaction = id == null ? null : transactionOf(id, request);
     return id == null || transaction == null || PendingRequest.bytesOf(transaction) > maxBytes
         ? null
         : new PendingRequest(id, transaction);
   }
 
-  static Request inner(Request request) {
-    return request instanceof Request.Once once ? once.request() : request;
-  }
-
   private static @Nullable RequestName idOf(Request request) {
-    Request inner = inner(request);
-    if (inner instanceof Request.Prepare prepare) {
-      return idOf(prepare.decides() ? Kind.DECISION : Kind.PREPARE, prepare.id());
-    } else if (inner instanceof Request.Commit commit) {
-      return idOf(Kind.COMMIT, commit.id());
-    } else if (inner instanceof Request.Decide decide) {
-      return idOf(Kind.COMMIT, decide.id());
-    }
-    Kind kind = inner instanceof Request.OnePhase ? Kind.ONE_PHASE : Kind.WRITE;
-    return request instanceof Request.Once once
-        ? new RequestName(kind, once.session(), once.sequence())
-        : null;
+    return switch (request.unnumbered()) {
+      case Request.Prepare part -> idOf(part.decides() ? Kind.DECISION : Kind.PREPARE, part.id());
+      case Request.Commit commit -> idOf(Kind.COMMIT, commit.id());
+      case Request.Decide decide -> idOf(Kind.COMMIT, decide.id());
+      case Request inner when request instanceof Request.Once once -> {
+        Kind kind = inner instanceof Request.OnePhase ? Kind.ONE_PHASE : Kind.WRITE;
+        yield new RequestName(kind, once.session(), once.sequence());
+      }
+      default -> null;
+    };
   }
 
   private static RequestName idOf(Kind kind, TransactionId id) {
@@ -395,24 +379,22 @@ public final class Tail {
   }
 
   private @Nullable TransactionRequest transactionOf(RequestName id, Request request) {
-    if (request instanceof Request.OnePhase one) {
-      return one.transaction();
-    } else if (request instanceof Request.Prepare prepare) {
-      return prepare.transaction();
-    } else if (request instanceof Request.Write write) {
-      return new TransactionRequest(
-          TransactionRequest.BLIND,
-          write.mutations(),
-          List.of(),
-          List.of(),
-          List.of(),
-          write.updates());
+    if (id.kind() == Kind.COMMIT) {
+      PendingRequest prepare = byId.get(new RequestName(Kind.PREPARE, id.high(), id.low()));
+      return prepare == null ? null : prepare.transaction.startingAt(BLIND);
     }
-    PendingRequest prepare =
-        id.kind() == Kind.COMMIT
-            ? byId.get(new RequestName(Kind.PREPARE, id.high(), id.low()))
-            : null;
-    return prepare == null ? null : prepare.transaction.startingAt(TransactionRequest.BLIND);
+    return request.unnumbered() instanceof Request.Write write
+        ? new TransactionRequest(
+            BLIND, write.mutations(), List.of(), List.of(), List.of(), write.updates())
+        : transactionIn(request);
+  }
+
+  private static @Nullable TransactionRequest transactionIn(Request request) {
+    return switch (request.unnumbered()) {
+      case Request.OnePhase one -> one.transaction();
+      case Request.Prepare part -> part.transaction();
+      default -> null;
+    };
   }
 
   /**
@@ -522,12 +504,12 @@ public final class Tail {
   }
 
   private static long timestampOf(@Nullable Outcome outcome) {
-    if (outcome instanceof Outcome.Committed done) {
-      return done.commitTs();
-    } else if (outcome instanceof Outcome.Updated done) {
-      return done.commitTs();
-    }
-    return outcome instanceof Outcome.Prepared done ? done.preparedTs() : NOT_COMMITTED;
+    return switch (outcome) {
+      case Outcome.Committed done -> done.commitTs();
+      case Outcome.Updated done -> done.commitTs();
+      case Outcome.Prepared done -> done.preparedTs();
+      case null, default -> NOT_COMMITTED;
+    };
   }
 
   /* Takes an open request out, and keeps it if it has committed. */
@@ -560,7 +542,7 @@ public final class Tail {
   }
 
   private void read(long index, ByteString logData) {
-    List<Request> requests = logData.size() > MAX_ENTRY_BYTES ? List.of() : decode(logData);
+    List<Request> requests = logData.size() > MAX_ENTRY_BYTES ? List.of() : requestsOf(logData);
     boolean isRead = !requests.isEmpty();
     for (Request request : requests) {
       PendingRequest pending = find(request);
@@ -615,7 +597,8 @@ public final class Tail {
   private void resolve(long index, long entryTs, List<Request> requests, List<Outcome> outcomes) {
     for (int i = 0; i < outcomes.size(); i++) {
       if (outcomes.get(i) instanceof Outcome.Conflict) {
-        used(reserves(inner(requests.get(i))));
+        TransactionRequest lost = transactionIn(requests.get(i));
+        used(lost != null && lost.priority().reserves());
       }
     }
     unread.removeIf(entry -> entry.index() <= index);
@@ -638,11 +621,6 @@ public final class Tail {
     publish();
   }
 
-  private static boolean reserves(Request request) {
-    return (request instanceof Request.OnePhase one && one.transaction().priority().reserves())
-        || (request instanceof Request.Prepare part && part.transaction().priority().reserves());
-  }
-
   /* False if the tail lacks the request. */
   private boolean resolve(Request request, long ts) {
     PendingRequest known = ts == NOT_COMMITTED || !isKept ? byId.get(idOf(request)) : find(request);
@@ -661,15 +639,12 @@ public final class Tail {
   }
 
   private static boolean changesKeys(Request request) {
-    Request inner = inner(request);
-    return inner instanceof Request.Write
-        || inner instanceof Request.OnePhase
-        || inner instanceof Request.Commit
-        || inner instanceof Request.Decide
-        || inner instanceof Request.DeletePrefix
-        || inner instanceof Request.Staged
-        || inner instanceof Request.FinishUpload
-        || (inner instanceof Request.Prepare prepare && prepare.decides());
+    return switch (request.unnumbered()) {
+      case Request.Write _, Request.OnePhase _, Request.Commit _, Request.Decide _ -> true;
+      case Request.DeletePrefix _, Request.Staged _, Request.FinishUpload _ -> true;
+      case Request.Prepare part -> part.decides();
+      default -> false;
+    };
   }
 
   /** All that was carried out can be read now. */

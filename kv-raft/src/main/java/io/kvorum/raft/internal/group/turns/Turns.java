@@ -162,9 +162,12 @@ public final class Turns {
       }
       used.forEach(claim -> claim.users++);
     }
+    releaseAfter(outcome, used);
+  }
+
+  private void releaseAfter(CompletableFuture<?> outcome, Collection<Claim> used) {
     if (!used.isEmpty()) {
-      CompletableFuture<?> _ =
-          outcome.whenComplete((done, error) -> change(() -> used.forEach(Claim::release)));
+      var _ = outcome.whenComplete((_, _) -> change(() -> used.forEach(Claim::release)));
     }
   }
 
@@ -429,10 +432,7 @@ public final class Turns {
         claims.clear();
         end();
       });
-      if (!used.isEmpty()) {
-        CompletableFuture<?> _ =
-            outcome.whenComplete((done, error) -> change(() -> used.forEach(Claim::release)));
-      }
+      releaseAfter(outcome, used);
     }
 
     private void begin(boolean underClaims) {

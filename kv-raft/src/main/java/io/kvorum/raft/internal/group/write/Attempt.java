@@ -38,7 +38,6 @@ final class Attempt implements ProposalBatcher.Proposal {
   private @Nullable PendingRequest request;
 
   private volatile boolean isAdmitted;
-  private @Nullable EntryTimes entry; // set before the submission is told that it is applied
 
   Attempt(Submission write) {
     this.write = write;
@@ -53,7 +52,7 @@ final class Attempt implements ProposalBatcher.Proposal {
     leader = replica;
     sender = write.sender();
     if ((replica != null && timeoutMillis() == 0) || !write.becomes(this)) {
-      return Verdict.notYet(write.problem()); // it has ended, or is about to
+      return Verdict.notYet(write.progress.problem()); // it has ended, or is about to
     }
     command = write.command();
     request = write.pipeline.arbiter.read(command, isHere());
@@ -68,7 +67,7 @@ final class Attempt implements ProposalBatcher.Proposal {
   void refused(Verdict.Refuse refusal) {
     Outcome outcome = refusal.outcome();
     if (outcome != null) {
-      applied(new Reply(LogPosition.NONE, false, List.of(outcome)));
+      applied(new Reply(LogPosition.NONE, false, List.of(outcome)), null);
     } else if (command == null) {
       write.refused(refusal.error(), refusal.why());
     } else {
@@ -79,14 +78,6 @@ final class Attempt implements ProposalBatcher.Proposal {
   /** The replica that the command is sent to; empty if the command is proposed here. */
   Optional<String> leader() {
     return Optional.ofNullable(leader);
-  }
-
-  /**
-   * The times of the entry that carried the command; null unless the command was applied, and
-   * proposed here.
-   */
-  @Nullable EntryTimes entry() {
-    return entry;
   }
 
   // ---- contention ----------------------------------------------------------------------------
@@ -137,7 +128,7 @@ final class Attempt implements ProposalBatcher.Proposal {
     if (request != null && leader == null) {
       request.taken();
     }
-    boolean begins = write.begins(this);
+    boolean begins = write.progress.begin(this);
     if (!begins) {
       write.dropped(this);
     }
@@ -146,15 +137,10 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   @Override
   public void applied(Reply reply, @Nullable EntryTimes times) {
-    entry = times;
-    applied(reply);
-  }
-
-  private void applied(Reply reply) {
     if (reply.alreadyApplied() || reply.outcomes().isEmpty()) {
       write.lost(this, "the write was applied, but its outcome was lost in a restart", null);
     } else {
-      write.applied(this, reply);
+      write.applied(this, reply, times);
     }
   }
 
@@ -183,9 +169,9 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   // ---- another replica leads -----------------------------------------------------------------
 
-  /** How long the leader may take from now on; 0: too little time is left to ask it. */
+  /** For the leader, whose verdict must arrive in time; 0: too little is left to ask it. */
   long timeoutMillis() {
-    return write.leaderMillis();
+    return write.deadline.remainingMillis() * 9 / 10;
   }
 
   /** The leader has answered for this command. */
@@ -200,7 +186,7 @@ final class Attempt implements ProposalBatcher.Proposal {
         unreadable(e);
         return;
       }
-      applied(reply);
+      applied(reply, null);
     } else if (refused != null) {
       refused(leader + ": " + refused.why(), refused);
     } else {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -74,8 +75,6 @@ final class Forwarder {
   private long expectedUntil;
   private boolean hasAlarm;
 
-  private record Message(List<Attempt> attempts, long timeoutMillis) {}
-
   /**
    * @param waiter asked for each message, see {@link PeerRequest.Submit}
    */
@@ -97,7 +96,7 @@ final class Forwarder {
   void add(Attempt attempt) {
     if (!attempt.write.mayTravelWithOthers()) {
       unanswered++;
-      send(new Message(List.of(attempt), attempt.timeoutMillis()));
+      send(List.of(attempt), attempt.timeoutMillis());
       return;
     }
     waiting.add(attempt);
@@ -109,13 +108,15 @@ final class Forwarder {
   }
 
   private void sendDue() {
-    for (Message message = next(); message != null; message = next()) {
-      send(message);
+    while (isDue()) {
+      unanswered++;
+      lastSent = scheduler.nanos();
+      sendFirstThatFit();
     }
   }
 
-  /* Null when no command is left, or they wait for more. */
-  private @Nullable Message next() {
+  /* False when no command is left, or they wait for more. */
+  private boolean isDue() {
     long now = scheduler.nanos();
     endLateGathering(now);
     if ((expected == 0 && (unanswered < UNANSWERED || now - lastSent >= DISTANCE_NANOS))
@@ -123,17 +124,12 @@ final class Forwarder {
         || waiting.size() >= PeerRequest.SubmitAll.MOST) {
       due = waiting.size();
     }
-    if (due > 0) {
-      unanswered++;
-      lastSent = now;
-      return firstThatFit();
-    }
-    if (!waiting.isEmpty() && !hasAlarm) {
+    if (due == 0 && !waiting.isEmpty() && !hasAlarm) {
       hasAlarm = true;
       long at = expected > 0 ? expectedUntil : lastSent + ALARM_NANOS;
       scheduler.later(at - now, () -> owner.execute(this::alarm));
     }
-    return null;
+    return due > 0;
   }
 
   private void endLateGathering(long now) {
@@ -143,7 +139,7 @@ final class Forwarder {
     }
   }
 
-  private Message firstThatFit() {
+  private void sendFirstThatFit() {
     List<Attempt> attempts = new ArrayList<>();
     long bytes = 0;
     long shortest = Long.MAX_VALUE;
@@ -162,7 +158,7 @@ final class Forwarder {
       waitingBytes -= size;
     }
     due = Math.max(0, due - attempts.size());
-    return new Message(attempts, shortest);
+    send(attempts, shortest);
   }
 
   private void alarm() {
@@ -170,10 +166,10 @@ final class Forwarder {
     sendDue();
   }
 
-  private void send(Message message) {
-    List<Attempt> sent = new ArrayList<>(message.attempts().size());
-    for (Attempt attempt : message.attempts()) {
-      if (message.timeoutMillis() == 0) {
+  private void send(List<Attempt> attempts, long millis) {
+    List<Attempt> sent = new ArrayList<>(attempts.size());
+    for (Attempt attempt : attempts) {
+      if (millis == 0) {
         attempt.notSent("too little time was left to forward the write to the leader " + leader);
       } else if (attempt.take()) {
         sent.add(attempt);
@@ -187,20 +183,11 @@ final class Forwarder {
     for (Attempt attempt : sent) {
       sender = attempt.sender() == sender ? sender : Arbiter.SENT_BEFORE;
     }
+    List<ByteString> commands = sent.stream().map(one -> one.command().command()).toList();
     PeerRequest request =
         sent.size() == 1
-            ? new PeerRequest.Submit(
-                sent.get(0).command().command(),
-                message.timeoutMillis(),
-                false,
-                waiter.get(),
-                sender)
-            : new PeerRequest.SubmitAll(
-                sent.stream().map(attempt -> attempt.command().command()).toList(),
-                message.timeoutMillis(),
-                false,
-                waiter.get(),
-                sender);
+            ? new PeerRequest.Submit(commands.getFirst(), millis, false, waiter.get(), sender)
+            : new PeerRequest.SubmitAll(commands, millis, false, waiter.get(), sender);
     scheduler.watch(
         CompletableFuture.completedFuture(request)
             .thenCompose(same -> peers.ask(leader, same))

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.group.turns.TailView;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
@@ -16,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,15 +49,8 @@ public final class MoveThrottle {
   private long creditBytes;
   private long generation;
 
-  private static final class Value {
-    final byte @Nullable [] key; // null: unknown, so it may be moving
-    final long bytes;
-
-    Value(byte @Nullable [] key, long bytes) {
-      this.key = key;
-      this.bytes = bytes;
-    }
-  }
+  /** A key of null is unknown, so it may be moving. */
+  private record Value(byte @Nullable [] key, long bytes) {}
 
   private record Delayed(List<Value> values, long dueNanos, CompletableFuture<Verdict> answer) {}
 
@@ -67,14 +60,12 @@ public final class MoveThrottle {
 
   /** Throttles the writes to these keys, instead of any earlier ones. */
   public void start(KeyRange keys) {
-    switchTo(keys);
-    release();
+    long _ = switchTo(keys);
   }
 
   /** As {@link #start}, but stops by itself unless the next piece of the move starts soon. */
   public void awaitNextPiece(KeyRange keys) {
     long own = switchTo(keys);
-    release();
     scheduler.later(
         GAP_NANOS,
         () -> {
@@ -89,8 +80,7 @@ public final class MoveThrottle {
 
   /** Lets all delayed writes pass, and delays no more. */
   public void stop() {
-    switchTo(null);
-    release();
+    long _ = switchTo(null);
   }
 
   /** Counts the progress of the move. */
@@ -117,22 +107,19 @@ public final class MoveThrottle {
   }
 
   private long switchTo(@Nullable KeyRange keys) {
+    long own;
     try (var _ = lock.hold()) {
-      if (moving == null) {
-        creditBytes = BURST_BYTES;
-      }
+      creditBytes = moving == null ? BURST_BYTES : creditBytes;
       moving = keys;
-      return ++generation;
+      own = ++generation;
     }
+    release();
+    return own;
   }
 
   private void release() {
-    takeDue().forEach(write -> write.answer().complete(Verdict.PASS));
-  }
-
-  private List<Delayed> takeDue() {
+    List<Delayed> due = new ArrayList<>();
     try (var _ = lock.hold()) {
-      List<Delayed> due = new ArrayList<>();
       for (Iterator<Delayed> writes = delayed.iterator(); writes.hasNext(); ) {
         Delayed write = writes.next();
         long bytes = movingBytes(write.values());
@@ -142,8 +129,8 @@ public final class MoveThrottle {
           writes.remove();
         }
       }
-      return due;
     }
+    due.forEach(write -> write.answer().complete(Verdict.PASS));
   }
 
   private long movingBytes(List<Value> values) {
@@ -151,42 +138,32 @@ public final class MoveThrottle {
     return keys == null
         ? 0
         : values.stream()
-            .filter(value -> value.key == null || keys.contains(value.key))
-            .mapToLong(value -> value.bytes)
+            .filter(value -> value.key() == null || keys.contains(value.key()))
+            .mapToLong(Value::bytes)
             .sum();
   }
 
   private static List<Value> valuesOf(CommandPart command) {
-    List<Value> values = new ArrayList<>();
-    try {
-      Commands.decode(command.command()).requests().forEach(request -> addValues(request, values));
-    } catch (KvException | InvalidArgumentException e) {
-      return List.of(); // the state machine refuses the command, with this reason
-    }
-    return values;
+    return Commands.requestsOf(command.command()).stream().flatMap(MoveThrottle::valuesOf).toList();
   }
 
   /* A Prepare is not delayed, because its transaction holds locks in other groups. */
-  private static void addValues(Request request, List<Value> values) {
-    if (request instanceof Request.Once once) {
-      addValues(once.request(), values);
-    } else if (request instanceof Request.Write write) {
-      addPuts(write.mutations(), values);
-      write.updates().forEach(update -> values.add(new Value(update.key(), update.value().length)));
-    } else if (request instanceof Request.OnePhase one) {
-      addPuts(one.transaction().mutations(), values);
-    } else if (request instanceof Request.FinishUpload upload) {
-      values.add(new Value(upload.key(), upload.length()));
-    } else if (request instanceof Request.Staged staged && !staged.ofMove()) {
-      values.add(new Value(null, staged.length()));
-    }
+  private static Stream<Value> valuesOf(Request request) {
+    return switch (request.unnumbered()) {
+      case Request.Write write ->
+          Stream.concat(
+              valuesOf(write.mutations()),
+              write.updates().stream().map(one -> new Value(one.key(), one.value().length)));
+      case Request.OnePhase one -> valuesOf(one.transaction().mutations());
+      case Request.FinishUpload upload -> Stream.of(new Value(upload.key(), upload.length()));
+      case Request.Staged last when !last.ofMove() -> Stream.of(new Value(null, last.length()));
+      default -> Stream.empty();
+    };
   }
 
-  private static void addPuts(List<Mutation> mutations, List<Value> values) {
-    for (Mutation mutation : mutations) {
-      if (mutation instanceof Mutation.Put put) {
-        values.add(new Value(put.key(), (long) put.key().length + put.value().length));
-      }
-    }
+  private static Stream<Value> valuesOf(List<Mutation> mutations) {
+    return mutations.stream()
+        .filter(Mutation.Put.class::isInstance)
+        .map(put -> new Value(put.key(), TailView.size(put)));
   }
 }

@@ -15,7 +15,7 @@ public interface PendingWrite {
     KvException because(String why, @Nullable Throwable cause);
   }
 
-  /** Its first outcome and the position of the entry that carried it, see {@link Submitter}. */
+  /** Its first outcome and the position of the entry that carried it, see {@link WritePipeline}. */
   CompletableFuture<Reply> reply();
 
   /**

@@ -11,7 +11,6 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -33,7 +32,7 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
    *
    * @throws io.kvorum.api.DiskFullException if there is no room
    */
-  void check(Submission.Kind kind, ByteString content) {
+  void check(WriteKind kind, ByteString content) {
     if (kind.isUrgent()) {
       return;
     }
@@ -42,12 +41,13 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
       return;
     }
     ByteString command =
-        kind == Submission.Kind.NUMBERED ? CommandPart.once(content, 1, 1, 0).command() : content;
+        kind == WriteKind.NUMBERED ? CommandPart.once(content, 1, 1, 0).command() : content;
     List<KeyRange> deleted = new ArrayList<>();
     long bytes;
     try {
       boolean passes =
-          Commands.decode(command).requests().stream().allMatch(one -> storesNoValue(one, deleted));
+          Commands.decode(command).requests().stream()
+              .allMatch(one -> storesNoValue(one.unnumbered(), deleted));
       bytes = passes ? deleted.stream().mapToLong(storedBytes).sum() : -1;
     } catch (KvException | IllegalArgumentException | IllegalStateException e) {
       bytes = -1; // no command, or the store has stopped: refused like any other write
@@ -62,7 +62,6 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
   /* Adds the keys that the request deletes. */
   private static boolean storesNoValue(Request request, List<KeyRange> deleted) {
     return switch (request) {
-      case Request.Once once -> storesNoValue(once.request(), deleted);
       case Request.Lease lease -> lease.batch().steps().stream().noneMatch(LeaseStep::adds);
       case Request.DeletePrefix delete -> deleted.add(KeyRange.prefix(delete.prefix()));
       case Request.Write write ->
@@ -82,14 +81,8 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
   }
 
   private static boolean areDeletes(List<Mutation> mutations, List<KeyRange> deleted) {
-    for (Mutation mutation : mutations) {
-      if (!(mutation instanceof Mutation.Delete)) {
-        return false;
-      }
-      byte[] key = mutation.key();
-      deleted.add(KeyRange.of(key, Arrays.copyOf(key, key.length + 1)));
-    }
-    return true;
+    mutations.forEach(mutation -> deleted.add(KeyRange.only(mutation.key())));
+    return mutations.stream().allMatch(Mutation.Delete.class::isInstance);
   }
 
   private static boolean areConditionalDeletes(List<Update> updates, List<KeyRange> deleted) {

@@ -17,13 +17,11 @@ import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.LeaderSignal;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.store.Platform;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import jdk.jfr.FlightRecorder;
@@ -42,49 +40,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class Submission extends OpenCalls.Call implements PendingWrite {
 
-  /** The kind of a submitted command. */
-  enum Kind {
-    /** A request that gets a number here, and is tried again with it until its deadline. */
-    NUMBERED,
-    /** A command that may be tried again as it is. */
-    REPEATABLE,
-    /** A repeatable command that passes while the disk is low. */
-    URGENT,
-    /** A command from another replica, which tries again itself: proposed here, at most once. */
-    FORWARDED,
-    /** A forwarded command that passes while the disk is low. */
-    FORWARDED_URGENT;
-
-    boolean isForwarded() {
-      return this == FORWARDED || this == FORWARDED_URGENT;
-    }
-
-    boolean isUrgent() {
-      return this == URGENT || this == FORWARDED_URGENT;
-    }
-  }
-
   private static final String NOT_PROPOSED =
       "; the write was not proposed before its deadline, so nothing was written";
   private static final String MAY_COMMIT =
       "; the deadline passed after the write was proposed, and it may still commit";
+  private static final CompletableFuture<Boolean> NO_DOUBT =
+      CompletableFuture.completedFuture(false);
 
   final WritePipeline pipeline;
-  final Kind kind;
+  final WriteKind kind;
   final ByteString content;
   final Deadline deadline;
+  final SubmissionState progress = new SubmissionState();
 
-  private final Submitter.Condition condition;
+  private final WritePipeline.Condition condition;
   private final long firstSendBy;
-  private final @Nullable CompletableFuture<Boolean> callInDoubt;
-  private final SubmissionState progress = new SubmissionState();
+  private final CompletableFuture<Boolean> callInDoubt;
   private final CompletableFuture<Reply> result = new CompletableFuture<>();
   private final AtomicInteger holds = new AtomicInteger(1);
   private final @Nullable WriteEvent event =
       // An event class costs the first write of a JVM 250 classes, also without a recording.
       Platform.HAS_FLIGHT_RECORDER && FlightRecorder.isInitialized() ? WriteEvent.begun() : null;
   final long begun;
-  private volatile @Nullable WriteAdmission place;
+  private volatile Runnable leavePlace = () -> {};
   private volatile @Nullable KvException unmet; // of the condition, at the last attempt
   private volatile long newsSeen; // before the last attempt
   private @Nullable EntryTimes entry; // of the thread that settles it
@@ -92,14 +70,13 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /**
    * @param content a request if it is to be numbered, else a command
    * @param firstSendBy see {@link Arbiter#admit}
-   * @param callInDoubt see {@link Submitter#write(ByteString, Submitter.Condition, boolean,
-   *     CompletableFuture, Deadline)}
+   * @param callInDoubt see {@link WritePipeline#write}
    */
   Submission(
       WritePipeline pipeline,
-      Kind kind,
+      WriteKind kind,
       ByteString content,
-      Submitter.Condition condition,
+      WritePipeline.Condition condition,
       long firstSendBy,
       @Nullable CompletableFuture<Boolean> callInDoubt,
       Deadline deadline) {
@@ -108,19 +85,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     this.content = content;
     this.condition = condition;
     this.firstSendBy = firstSendBy;
-    this.callInDoubt = callInDoubt;
+    this.callInDoubt = Objects.requireNonNullElse(callInDoubt, NO_DOUBT);
     this.deadline = deadline;
     this.begun = pipeline.scheduler.nanos();
-  }
-
-  /** A command that no prediction may refuse. */
-  Submission(
-      WritePipeline pipeline,
-      Kind kind,
-      ByteString command,
-      Submitter.Condition condition,
-      Deadline deadline) {
-    this(pipeline, kind, command, condition, Arbiter.SENT_BEFORE, null, deadline);
   }
 
   @Override
@@ -130,12 +97,12 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /** The other kinds have shortcuts, and can pass while the ordinary ones are stuck. */
   boolean isOrdinary() {
-    return kind == Kind.NUMBERED || kind == Kind.FORWARDED;
+    return kind == WriteKind.NUMBERED || kind == WriteKind.FORWARDED;
   }
 
   /** The most that it takes in an entry. */
   int bytes() {
-    return content.size() + (kind == Kind.NUMBERED ? CommandPart.NUMBER_BYTES : 0);
+    return content.size() + (kind == WriteKind.NUMBERED ? CommandPart.NUMBER_BYTES : 0);
   }
 
   /**
@@ -145,9 +112,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
    * @throws OverloadedException if there is none; it keeps its last place then
    */
   void countIn(WriteAdmission limits) {
-    limits.enter(bytes());
-    leavePlace();
-    place = limits;
+    Runnable leaveNext = limits.enter(bytes());
+    leavePlace.run();
+    leavePlace = leaveNext;
   }
 
   /** For the next attempt, see {@link Arbiter#admit}. */
@@ -162,36 +129,22 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (deadline.hasPassed() && !progress.isSettled()) { // the alarm is late
       expire();
     }
-    newsSeen = news().count();
+    newsSeen = pipeline.scheduler.leaderSignal().count();
     return !progress.isSettled();
   }
 
-  private void attempt() {
-    pipeline.attempt(this);
-  }
-
-  @Nullable KvException unmetCondition() {
+  Verdict meetsCondition() {
     KvException found = condition.obstacle().orElse(null);
     unmet = found;
-    return found;
-  }
-
-  /** The leader gets a little less time, so that its own verdict still arrives here in time. */
-  long leaderMillis() {
-    return deadline.remainingMillis() * 9 / 10;
+    return found == null ? Verdict.PASS : Verdict.notYet(String.valueOf(found.getMessage()));
   }
 
   /* A lease has a stream of its own. An urgent command passes a pause that holds the others up.
    * The end of an upload may wait in the MoveThrottle. */
   boolean mayTravelWithOthers() {
-    return kind == Kind.NUMBERED
+    return kind == WriteKind.NUMBERED
         ? !Commands.endsUpload(content)
         : !(kind.isUrgent() || Commands.isLease(content) || Urgency.is(content, request -> true));
-  }
-
-  /** Why it had to wait the last time. */
-  String problem() {
-    return progress.problem();
   }
 
   /** Makes an attempt the current one; false if the submission is settled. */
@@ -211,59 +164,39 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       return;
     }
     long pause = Math.min(progress.pauseFor(why, pipeline.scheduler), deadline.remainingNanos());
-    boolean _ = news().await(newsSeen, pause, this::attempt);
-  }
-
-  private LeaderSignal news() {
-    return pipeline.scheduler.leaderSignal();
-  }
-
-  /** Gives up an attempt at a replica that does not lead any more, and begins the next. */
-  void follow(Optional<String> leader) {
-    if (progress.leave(leader)) {
-      attempt();
-    }
+    boolean _ =
+        pipeline.scheduler.leaderSignal().await(newsSeen, pause, () -> pipeline.attempt(this));
   }
 
   // ---- the number ----------------------------------------------------------------------------
 
-  /** Takes a number if it needs one, and a session is open. */
-  boolean lacksNumber() {
-    if (kind != Kind.NUMBERED || progress.ticket() != null) {
-      return false;
-    }
-    SequenceNumber ticket = pipeline.sessions.poll();
-    if (ticket != null) {
-      take(ticket);
-    }
-    return ticket == null;
-  }
-
-  /** A session has opened, or has failed to. */
-  Verdict numbered(@Nullable SequenceNumber ticket, @Nullable Throwable error) {
-    if (ticket != null) {
-      take(ticket);
+  /** Takes a number if it needs one, and waits for a session if none is open. */
+  Verdict takesNumber() {
+    if (kind != WriteKind.NUMBERED || progress.ticket() != null) {
       return Verdict.PASS;
     }
-    Throwable cause = error == null ? null : CompletionCause.of(error);
-    if (cause instanceof DiskFullException
-        || cause instanceof OverloadedException
-        || cause instanceof InvalidArgumentException) { // the access rule
-      return Verdict.refuse((RuntimeException) cause);
-    }
-    return Verdict.notYet(
-        cause == null ? "could not open a write session" : String.valueOf(cause.getMessage()));
-  }
-
-  private void take(SequenceNumber ticket) {
-    if (!progress.take(ticket)) { // it is settled
+    SequenceNumber ticket = pipeline.sessions.poll();
+    if (ticket == null) {
+      return new Verdict.Wait(
+          pipeline.sessions.open().handle((_, e) -> e == null ? takesNumber() : withoutSession(e)));
+    } else if (!progress.take(ticket)) { // it is settled
       ticket.session().neverProposed(ticket);
     }
+    return Verdict.PASS;
+  }
+
+  private static Verdict withoutSession(Throwable error) {
+    Throwable cause = CompletionCause.of(error);
+    return cause instanceof DiskFullException
+            || cause instanceof OverloadedException
+            || cause instanceof InvalidArgumentException // the access rule
+        ? Verdict.refuse((RuntimeException) cause)
+        : Verdict.notYet(String.valueOf(cause.getMessage()));
   }
 
   /** For the current attempt, which has passed the gate of numbers. */
   CommandPart command() {
-    if (kind != Kind.NUMBERED) {
+    if (kind != WriteKind.NUMBERED) {
       return CommandPart.of(content);
     }
     SequenceNumber ticket = Objects.requireNonNull(progress.ticket());
@@ -279,7 +212,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       pipeline.sessions.expired(ticket.session());
     }
     if (progress.forgetNumber(attempt)) {
-      attempt();
+      pipeline.attempt(this);
     } else {
       unknown("the write session expired before the write's outcome was known", null);
     }
@@ -287,36 +220,28 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   // ---- how an attempt ends -------------------------------------------------------------------
 
-  /**
-   * The attempt is about to be proposed or sent: from now on it may be in the log.
-   *
-   * @return false: the attempt was given up meanwhile
-   */
-  boolean begins(Attempt attempt) {
-    return progress.begin(attempt);
-  }
-
-  /** An attempt was given up before it began. */
+  /** The attempt has ended without an outcome. */
   void dropped(Attempt attempt) {
-    attempt.ended(null);
     release();
+    attempt.ended(null);
   }
 
-  void applied(Attempt attempt, Reply reply) {
+  /** The times are those of its entry, if it was proposed here. */
+  void applied(Attempt attempt, Reply reply, @Nullable EntryTimes times) {
     meetDemand();
     release(); // first: a caller that is answered may send its next write at once
     Outcome outcome = reply.outcomes().get(0);
     attempt.ended(outcome instanceof Outcome.Duplicate again ? again.earlier() : outcome);
     if (reply.position().equals(LogPosition.NONE)) {
       keptOut(attempt, reply);
-    } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
+    } else if (kind == WriteKind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
       expired(attempt);
-    } else if (kind == Kind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
+    } else if (kind == WriteKind.NUMBERED && outcome instanceof Outcome.SequenceForgotten) {
       unknown("the outcome of the write is no longer recorded in its session", null);
     } else if (progress.settle(!outcome.isRefusal())) {
-      entry = attempt.entry();
+      entry = times;
       settle(
-          kind == Kind.NUMBERED && outcome instanceof Outcome.Duplicate duplicate
+          kind == WriteKind.NUMBERED && outcome instanceof Outcome.Duplicate duplicate
               ? new Reply(duplicate.position(), false, List.of(duplicate.earlier()))
               : reply,
           null);
@@ -340,8 +265,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
    * @param refusal the exception for the caller; null if another attempt may be made
    */
   void refused(Attempt attempt, @Nullable RuntimeException refusal, String why) {
-    release();
-    attempt.ended(null);
+    dropped(attempt);
     if (progress.end(attempt, false)) {
       refused(refusal, why);
     }
@@ -350,19 +274,21 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /** As {@link #refused(Attempt, RuntimeException, String)}, before the attempt was the current. */
   void refused(@Nullable RuntimeException refusal, String why) {
     if (refusal != null) {
-      refuse(refusal);
+      meetDemand();
+    }
+    if (refusal != null && progress.settleUnlessInDoubt()) { // else an earlier attempt may commit
+      settle(null, refusal);
     } else {
-      tryLater(why);
+      tryLater(refusal == null ? why : String.valueOf(refusal.getMessage()));
     }
   }
 
   /** The attempt may be in the log, and may commit. */
   void lost(Attempt attempt, String why, @Nullable Throwable cause) {
-    release();
-    attempt.ended(null);
+    dropped(attempt);
     if (!progress.end(attempt, true)) {
       return;
-    } else if (kind.isForwarded()) {
+    } else if (kind.staysHere()) {
       unknown(why, cause);
     } else {
       tryLater(why);
@@ -418,25 +344,21 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
         : new OutcomeUnknownException(why, ticket.id(), cause);
   }
 
-  /* A refusal before the log: final only if no earlier attempt can contradict it. */
-  private void refuse(RuntimeException refusal) {
-    meetDemand();
-    if (progress.settleUnlessInDoubt()) {
-      settle(null, refusal);
-    } else {
-      tryLater(String.valueOf(refusal.getMessage()));
-    }
-  }
-
   private void settle(@Nullable Reply reply, @Nullable RuntimeException error) {
     SequenceNumber ticket = progress.ticket();
-    if (ticket == null) {
-      // Nothing to give back.
-    } else if (reply != null && !reply.position().equals(LogPosition.NONE)) {
-      answered(ticket);
-    } else if (error instanceof OutcomeUnknownException) {
+    if (ticket != null && reply != null && !reply.position().equals(LogPosition.NONE)) {
+      ClientSession session = ticket.session();
+      var _ =
+          callInDoubt.thenAccept(doubt -> {
+            if (doubt) {
+              session.inDoubt(ticket);
+            } else {
+              session.answered(ticket);
+            }
+          });
+    } else if (ticket != null && error instanceof OutcomeUnknownException) {
       ticket.session().inDoubt(ticket);
-    } else {
+    } else if (ticket != null) {
       ticket.session().neverProposed(ticket);
     }
     pipeline.open.remove(this);
@@ -452,21 +374,6 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     }
   }
 
-  private void answered(SequenceNumber ticket) {
-    if (callInDoubt == null) {
-      ticket.session().answered(ticket);
-      return;
-    }
-    CompletableFuture<Void> _ =
-        callInDoubt.thenAccept(isInDoubt -> {
-          if (isInDoubt) {
-            ticket.session().inDoubt(ticket);
-          } else {
-            ticket.session().answered(ticket);
-          }
-        });
-  }
-
   private void meetDemand() {
     if (isOrdinary()) {
       pipeline.unanswered.answered();
@@ -475,14 +382,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   private void release() {
     if (holds.decrementAndGet() == 0) {
-      leavePlace();
-    }
-  }
-
-  private void leavePlace() {
-    WriteAdmission limits = place;
-    if (limits != null) {
-      limits.leave(bytes());
+      leavePlace.run();
     }
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.group.write;
 
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
+import java.util.List;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -23,24 +24,16 @@ final class Urgency {
    * @param allowed further restricts the urgent requests
    */
   static boolean is(ByteString command, Predicate<Request> allowed) {
-    if (command.size() > MAX_BYTES) {
-      return false;
-    }
-    try {
-      return Commands.decode(command).requests().stream()
-          .allMatch(request -> isUrgent(request) && allowed.test(request));
-    } catch (RuntimeException e) {
-      return false; // it is refused when it is proposed
-    }
+    List<Request> requests = command.size() > MAX_BYTES ? List.of() : Commands.requestsOf(command);
+    return !requests.isEmpty()
+        && requests.stream().allMatch(one -> isUrgent(one) && allowed.test(one));
   }
 
   static boolean isUrgent(Request request) {
-    return request instanceof Request.Clock
-        || request instanceof Request.BeginHistory
-        || request instanceof Request.RaiseLevel
-        || request instanceof Request.Erase
-        || request instanceof Request.Commit
-        || request instanceof Request.Abort
-        || request instanceof Request.Settled;
+    return switch (request) {
+      case Request.Clock _, Request.BeginHistory _, Request.RaiseLevel _, Request.Erase _ -> true;
+      case Request.Commit _, Request.Abort _, Request.Settled _ -> true;
+      default -> false;
+    };
   }
 }

@@ -45,11 +45,11 @@ final class WriteAdmission {
   }
 
   /**
-   * Counts a request in.
+   * Counts a request in, until the result is run.
    *
    * @throws OverloadedException if it does not fit; nothing was counted
    */
-  void enter(long size) {
+  Runnable enter(long size) {
     try (var _ = total.lock.hold()) {
       boolean fitsNode = total.requests < total.maxRequests && size <= total.maxBytes - total.bytes;
       boolean fitsShare =
@@ -69,19 +69,11 @@ final class WriteAdmission {
       }
       count(1, size);
     }
-  }
-
-  /** As {@link #enter}; the result leaves. */
-  Runnable hold(long size) {
-    enter(size);
-    return () -> leave(size);
-  }
-
-  /** Counts a request out. */
-  void leave(long size) {
-    try (var _ = total.lock.hold()) {
-      count(-1, -size);
-    }
+    return () -> {
+      try (var _ = total.lock.hold()) {
+        count(-1, -size);
+      }
+    };
   }
 
   private void count(int moreRequests, long moreBytes) {

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.CriticalPath;
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.turns.PendingRequest;
 import io.kvorum.raft.internal.group.turns.Tail;
-import io.kvorum.raft.internal.group.write.Submission.Kind;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
@@ -18,6 +22,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.SerialExecutor;
 import io.kvorum.raft.internal.runtime.UnansweredCalls;
 import io.kvorum.raft.observe.EntryTimes;
+import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -38,20 +43,37 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * 1, 2  a body runs, and becomes a request   TransactionCall
- * 3     it takes a place in flight           submit, in the caller's thread
+ * 3     it takes a place in flight           write and submit, in the caller's thread
  * 4     it passes the gates                  gates
  * 5     it joins a message or an entry       Forwarder, and 3 again at the leader; ProposalBatcher
- * 6, 7  the log takes the entry              LeaderRoute.propose
+ * 6     a new leader prepares its log        OutageGate, ClosedTimestamps: also for its own entries
+ * 7     the log takes the entry              RaftGroup.propose
  * 8, 9  each replica carries it out          ApplyLoop; Submission has the outcome
  * </pre>
  *
  * <p>Stages 4 and 5 are steps of one {@link SerialExecutor}. Only its owner touches the batcher,
  * the forwarders and the tail, so the order of the tail is the order of the entries. Thread-safe.
+ *
+ * <p>A write ends, on a thread that must not be held up, with the state machine's reply, with a
+ * refusal of the {@link Arbiter} as a reply without a position, or with one of:
+ * UnavailableException (never proposed), OutcomeUnknownException (perhaps proposed),
+ * InvalidArgumentException, DiskFullException and OverloadedException (of the leader), or the
+ * reason of {@link #stop}.
  */
-final class WritePipeline {
+public final class WritePipeline {
+
+  /** Something that a command waits for before each attempt. Any thread; never blocks. */
+  public interface Condition {
+    Condition NONE = Optional::empty;
+
+    /** Why the command must wait; empty if it need not. */
+    Optional<KvException> obstacle();
+  }
 
   /* A new leader is announced. Only a client that gives up its contact is not. */
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long AWAITS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Must not block. An exception refuses the write. */
   private interface Gate {
@@ -61,8 +83,8 @@ final class WritePipeline {
   private final List<Gate> gates =
       List.of(
           this::isAllowed,
-          this::meetsCondition,
-          this::hasNumber,
+          attempt -> attempt.write.meetsCondition(),
+          attempt -> attempt.write.takesNumber(),
           this::fitsDisk,
           this::findsLeader,
           atLeader(this::isFounded),
@@ -73,18 +95,19 @@ final class WritePipeline {
 
   final LeaderRoute route;
   final Scheduler scheduler;
-  final SerialExecutor owner;
-  final WriteAdmission inFlight;
-  final WriteAdmission delayed;
   final WriteSessions sessions;
   final Arbiter arbiter;
-  final MoveThrottle throttle;
   final OpenCalls<Submission> open;
   final UnansweredCalls unanswered;
 
+  private final SerialExecutor owner;
   private final ReserveGate reserve;
-  private final Supplier<String> waiter;
+  private final WriteAdmission inFlight;
+  private final WriteAdmission delayed;
+  private final MoveThrottle throttle;
+  private final int maxCommandBytes;
   private final AtomicBoolean awaitsNews = new AtomicBoolean();
+  private volatile long awaitsCommitsUntil;
   private volatile @Nullable Supplier<KvException> stopped;
 
   // of the owner
@@ -93,51 +116,146 @@ final class WritePipeline {
   private final Map<String, Forwarder> forwarders = new HashMap<>(); // by leader
 
   /**
-   * See {@link Submitter}.
-   *
-   * @param waiter see {@link Forwarder}
+   * @param sessionTimeToLive how long a session lives without a sign of life
+   * @param observer is called with the times of each entry that this replica brings through the log
    */
-  WritePipeline(
+  public WritePipeline(
       LeaderRoute route,
       Scheduler scheduler,
       ReserveGate reserve,
       WriteBudget budget,
+      int maxCommandBytes,
       Duration sessionTimeToLive,
-      Supplier<String> waiter,
       Consumer<EntryTimes> observer) {
     this.route = route;
     this.scheduler = scheduler;
     this.reserve = reserve;
-    this.waiter = waiter;
-    this.owner = new SerialExecutor(scheduler, /* mayBlock= */ false);
+    this.maxCommandBytes = maxCommandBytes;
+    this.awaitsCommitsUntil = scheduler.nanos();
+    this.owner = new SerialExecutor(scheduler, this::wouldHoldUpTheNode);
     this.inFlight = new WriteAdmission(budget.inFlight);
     this.delayed = new WriteAdmission(budget.delayed);
     this.open = new OpenCalls<>(scheduler);
     this.unanswered =
         new UnansweredCalls(() -> open.all().stream().anyMatch(Submission::isOrdinary));
     this.sessions =
-        new WriteSessions(own(Kind.REPEATABLE), scheduler, sessionTimeToLive, scheduler::nanos);
-    this.arbiter = new Arbiter(route, scheduler, owner, delayed::hold, own(Kind.URGENT));
+        new WriteSessions(
+            own(WriteKind.SIGN_OF_LIFE), scheduler, sessionTimeToLive, scheduler::nanos);
+    this.arbiter = new Arbiter(route, scheduler, owner, this::delay, own(WriteKind.URGENT));
     this.throttle = new MoveThrottle(scheduler);
     this.batcher =
         new ProposalBatcher(this::propose, owner, scheduler, ProposalBatcher.BATCH_BYTES, observer);
   }
 
+  private BiFunction<ByteString, Deadline, CompletableFuture<Reply>> own(WriteKind kind) {
+    return (command, deadline) -> submit(kind, command, deadline);
+  }
+
+  /* While there is a tail the owner predicts, so neither the apply nor a timer becomes the owner. */
+  private boolean wouldHoldUpTheNode() {
+    return arbiter.tail().isKept() && CriticalPath.isOn();
+  }
+
   // ---- 3: a place in flight ------------------------------------------------------------------
 
-  /** Throws if the node has stopped, or the write finds no room on the disk or in flight. */
-  Submission submit(Submission write) {
+  /**
+   * Submits a request that takes effect at most once. The reply holds its first outcome, at the
+   * position of the entry that carried it then.
+   *
+   * @param request as {@link Commands#request} makes it
+   * @param mayBeRefused false: a transaction goes to the log, whatever the {@link Arbiter} predicts
+   * @param callInDoubt for a write that is a step of a longer call: the session keeps its outcome
+   *     until this completes, and for good if with true. It must complete, and not fail
+   * @throws InvalidArgumentException if it is too long
+   * @throws DiskFullException if this disk has no room, see {@link ReserveGate}
+   * @throws OverloadedException if too much is under way
+   */
+  public PendingWrite write(
+      ByteString request,
+      Condition condition,
+      boolean mayBeRefused,
+      @Nullable CompletableFuture<Boolean> callInDoubt,
+      Deadline deadline) {
+    long sender = mayBeRefused ? arbiter.process() : Arbiter.SENT_BEFORE;
+    return admit(
+        new Submission(
+            this, WriteKind.NUMBERED, request, condition, sender, callInDoubt, deadline));
+  }
+
+  /** Submits a command that gets no number. One that needs a place throws as {@link #write}. */
+  public CompletableFuture<Reply> submit(
+      WriteKind kind, ByteString command, Condition condition, Deadline deadline) {
+    Submission write =
+        new Submission(this, kind, command, condition, Arbiter.SENT_BEFORE, null, deadline);
+    return (kind.needsPlace() ? admit(write) : begin(write)).reply();
+  }
+
+  /** Likewise, for a command that any log takes. */
+  public CompletableFuture<Reply> submit(WriteKind kind, ByteString command, Deadline deadline) {
+    return submit(kind, command, Condition.NONE, deadline);
+  }
+
+  /**
+   * Submits a command for another replica, whose kind only its bytes tell. Throws as {@link
+   * #write}.
+   *
+   * @param firstSendBy see {@link Arbiter#admit}
+   */
+  public CompletableFuture<Reply> submitHere(
+      ByteString command, long firstSendBy, Deadline deadline) {
+    Submission write =
+        new Submission(
+            this, WriteKind.FORWARDED, command, Condition.NONE, firstSendBy, null, deadline);
+    try {
+      return admit(write).reply();
+    } catch (OverloadedException | DiskFullException e) {
+      if (Urgency.is(command, _ -> true)) {
+        return submit(WriteKind.URGENT_HERE, command, deadline);
+      } else if (e instanceof OverloadedException && Commands.isLease(command)) {
+        return begin(write).reply();
+      }
+      throw e;
+    }
+  }
+
+  /** Runs code that submits several commands. If this replica leads, they share an entry. */
+  public <T> CompletableFuture<T> together(Supplier<CompletableFuture<T>> submitting) {
+    return CompletableFuture.completedFuture(submitting)
+        .thenComposeAsync(Supplier::get, owner::together);
+  }
+
+  /**
+   * Counts a write that waits, until the result is run. Such writes have the limits of those in
+   * flight, but are counted apart: they must not keep out the writes that need not wait.
+   */
+  public Runnable delay(long heldBytes) {
+    return delayed.enter(heldBytes);
+  }
+
+  /** Throws InvalidArgumentException if a command is too long. */
+  public static void checkLength(int commandBytes, int maxCommandBytes) {
+    if (commandBytes > maxCommandBytes) {
+      throw new InvalidArgumentException(
+          "the write is "
+              + commandBytes
+              + " bytes long as a log entry, but the longest entries allowed are "
+              + maxCommandBytes
+              + " bytes; split the write, or raise maxValueBytes on every replica");
+    }
+  }
+
+  private Submission admit(Submission write) {
+    checkLength(write.bytes(), maxCommandBytes);
     Supplier<KvException> reason = stopped;
     if (reason != null) {
       throw reason.get();
     }
     reserve.check(write.kind, write.content);
     write.countIn(inFlight);
-    return submitBeyondLimits(write);
+    return begin(write);
   }
 
-  /** For the few commands that others wait for, so that they cannot wait too. */
-  Submission submitBeyondLimits(Submission write) {
+  private Submission begin(Submission write) {
     try {
       long seen = scheduler.leaderSignal().count();
       if (write.isOrdinary()) {
@@ -155,12 +273,6 @@ final class WritePipeline {
       write.stop(reason.get());
     }
     return write;
-  }
-
-  private BiFunction<ByteString, Deadline, CompletableFuture<Reply>> own(Kind kind) {
-    return (command, deadline) ->
-        submitBeyondLimits(new Submission(this, kind, command, Submitter.Condition.NONE, deadline))
-            .reply();
   }
 
   // ---- 4: the gates --------------------------------------------------------------------------
@@ -210,18 +322,6 @@ final class WritePipeline {
     return route.denial().map(Verdict::refuse).orElse(Verdict.PASS);
   }
 
-  private Verdict meetsCondition(Attempt attempt) {
-    KvException unmet = attempt.write.unmetCondition();
-    return unmet == null ? Verdict.PASS : Verdict.notYet(String.valueOf(unmet.getMessage()));
-  }
-
-  private Verdict hasNumber(Attempt attempt) {
-    Submission write = attempt.write;
-    return write.lacksNumber()
-        ? new Verdict.Wait(sessions.ticket().handle(write::numbered))
-        : Verdict.PASS;
-  }
-
   /* Again, because stage 3 may be long ago. */
   private Verdict fitsDisk(Attempt attempt) {
     reserve.check(attempt.write.kind, attempt.write.content);
@@ -232,7 +332,7 @@ final class WritePipeline {
     Optional<String> leader = route.leader();
     if (route.isElected()) {
       return attempt.goesTo(null);
-    } else if (attempt.write.kind.isForwarded()) {
+    } else if (attempt.write.kind.staysHere()) {
       throw new NotLeaderHereException(
           "this replica is not the leader; "
               + leader.map(id -> "the leader is " + id).orElse("no leader is known"));
@@ -244,7 +344,7 @@ final class WritePipeline {
 
   private Verdict isFounded(Attempt attempt) {
     Optional<String> obstacle = route.obstacleTo(attempt.command());
-    if (obstacle.isPresent() && attempt.write.kind.isForwarded()) {
+    if (obstacle.isPresent() && attempt.write.kind.staysHere()) {
       throw new UnavailableException(obstacle.get(), null); // its sender tries again
     }
     return obstacle.map(Verdict::notYet).orElse(Verdict.PASS);
@@ -289,7 +389,7 @@ final class WritePipeline {
       forwarders
           .computeIfAbsent(
               attempt.leader().orElseThrow(),
-              leader -> new Forwarder(route, leader, waiter, owner, scheduler))
+              leader -> new Forwarder(route, leader, this::waiter, owner, scheduler))
           .add(attempt);
     } else if (request != null && request.overtakes()) {
       batcher.addBefore(
@@ -297,6 +397,18 @@ final class WritePipeline {
     } else {
       batcher.add(attempt);
     }
+  }
+
+  /**
+   * A transaction begins at this follower, and waits until the node's own commits are applied here.
+   * More will probably follow, so for a moment the leader is asked to tell those commits at once.
+   */
+  public void awaitsOwnCommits() {
+    awaitsCommitsUntil = scheduler.nanos() + AWAITS_NANOS;
+  }
+
+  private String waiter() {
+    return awaitsCommitsUntil - scheduler.nanos() > 0 ? route.self() : "";
   }
 
   // ---- 6 and 7: the log ----------------------------------------------------------------------
@@ -324,7 +436,11 @@ final class WritePipeline {
     long seen = scheduler.leaderSignal().count();
     if (!open.isEmpty()) {
       Optional<String> leader = route.leader();
-      open.all().forEach(write -> write.follow(leader));
+      for (Submission write : open.all()) {
+        if (write.progress.leave(leader)) { // its attempt went to a former leader
+          attempt(write);
+        }
+      }
     }
     awaitsNews.set(false); // first: a later submission waits by itself
     if (!open.isEmpty()) {
@@ -332,20 +448,54 @@ final class WritePipeline {
     }
   }
 
-  CompletableFuture<@Nullable Void> pause(Predicate<Request> passes) {
+  /**
+   * Holds up the commands that this replica would propose as the leader, until {@link #resume}.
+   *
+   * @param passes tells which urgent requests are proposed all the same
+   * @return completes when nothing is under way any more
+   */
+  public CompletableFuture<@Nullable Void> pause(Predicate<Request> passes) {
     return CompletableFuture.runAsync(() -> pauses.pause(passes), owner)
         .thenComposeAsync(paused -> batcher.quiet(), owner);
   }
 
-  void resume() {
+  /** Ends one pause. */
+  public void resume() {
     owner.execute(pauses::resume);
   }
 
-  void stop(Supplier<KvException> reason) {
+  /** Refuses everything from now on, and settles the pending writes. */
+  public void stop(Supplier<KvException> reason) {
     stopped = reason;
     open.all().forEach(write -> write.stop(reason.get()));
     arbiter.stop();
     throttle.stop();
     owner.executeAlone(pauses::stop);
+  }
+
+  // ---- the parts -----------------------------------------------------------------------------
+
+  public NodeStatistics.InFlight inFlight() {
+    return inFlight.now();
+  }
+
+  public UnansweredCalls unanswered() {
+    return unanswered;
+  }
+
+  public WriteSessions sessions() {
+    return sessions;
+  }
+
+  public Arbiter arbiter() {
+    return arbiter;
+  }
+
+  public MoveThrottle throttle() {
+    return throttle;
+  }
+
+  public Scheduler scheduler() {
+    return scheduler;
   }
 }

@@ -14,6 +14,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -53,9 +54,8 @@ public final class WriteSessions {
   static final int RETIRED = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(WriteSessions.class);
-  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SOON = Duration.ofSeconds(1);
-  private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
 
   private final ShortLock lock = new ShortLock();
 
@@ -68,7 +68,7 @@ public final class WriteSessions {
   // guarded by lock
   private final Deque<ClientSession> retired = new ArrayDeque<>();
   private @Nullable ClientSession current;
-  private @Nullable CompletableFuture<Void> opening;
+  private @Nullable CompletableFuture<?> opening;
   private boolean ticking;
   private @Nullable Supplier<KvException> closed;
 
@@ -90,7 +90,7 @@ public final class WriteSessions {
 
   // ---- numbers -------------------------------------------------------------------------------
 
-  /** A number for a write; null if no session is open, and {@link #ticket} opens one. */
+  /** A number for a write; null if no session is open, and {@link #open} opens one. */
   @Nullable SequenceNumber poll() {
     List<ClientSession> ends = new ArrayList<>();
     SequenceNumber ticket;
@@ -101,37 +101,32 @@ public final class WriteSessions {
     return ticket;
   }
 
-  /**
-   * A number for a write, at once while a session is open. The future fails with the error of
-   * opening a session, or when the sessions are closed.
-   */
-  CompletableFuture<SequenceNumber> ticket() {
-    SequenceNumber ticket = poll();
-    if (ticket != null) {
-      return CompletableFuture.completedFuture(ticket);
-    }
-    CompletableFuture<Void> open;
-    boolean mine = false;
+  /** Completes when a session is open. Fails if none can be opened, or the sessions are closed. */
+  CompletableFuture<?> open() {
+    CompletableFuture<Boolean> open = new CompletableFuture<>();
     try (var _ = lock.hold()) {
-      Supplier<KvException> reason = closed;
-      if (reason != null) {
-        return CompletableFuture.failedFuture(reason.get());
-      }
-      if (current != null) {
-        open = CompletableFuture.completedFuture(null); // meanwhile
+      if (closed != null) {
+        return CompletableFuture.failedFuture(closed.get());
+      } else if (current != null) {
+        return CompletableFuture.completedFuture(true);
       } else if (opening != null) {
-        open = opening;
-      } else {
-        open = new CompletableFuture<>();
-        opening = open;
-        mine = true;
+        return opening;
       }
+      opening = open;
     }
-    CompletableFuture<SequenceNumber> later = open.thenCompose(opened -> ticket());
-    if (mine) {
-      open(open);
-    }
-    return later;
+    long sent = nanoTime.getAsLong();
+    var _ =
+        submit(new Request.OpenSession(timeToLive.toMillis()), TIMEOUT)
+            .handle((outcome, error) -> {
+              opened(outcome, sent);
+              return outcome instanceof Outcome.Committed
+                  ? open.complete(true)
+                  : open.completeExceptionally( // as a rule: too many are open
+                      error != null
+                          ? error
+                          : new OverloadedException(String.valueOf(outcome), SOON));
+            });
+    return open;
   }
 
   private @Nullable SequenceNumber take(long now, List<ClientSession> ends) {
@@ -139,37 +134,16 @@ public final class WriteSessions {
     if (session == null) {
       return null;
     }
-    if (session.nanosSinceSign(now) >= timeToLive.toNanos()) {
+    boolean hasExpired = session.nanosSinceSign(now) >= timeToLive.toNanos();
+    SequenceNumber ticket = hasExpired ? null : session.take(now);
+    if (ticket == null) {
       current = null;
-      if (!session.isSettled()) { // after an outage the leader has renewed it
+      if (!hasExpired || !session.isSettled()) { // after an outage the leader has renewed it
         retired.add(session);
         collectEnds(ends);
       }
-      return null;
-    }
-    SequenceNumber ticket = session.take(now);
-    if (ticket == null) {
-      current = null;
-      retired.add(session);
-      collectEnds(ends);
     }
     return ticket;
-  }
-
-  private void open(CompletableFuture<Void> open) {
-    long sent = nanoTime.getAsLong();
-    CompletableFuture<Void> _ =
-        submit(new Request.OpenSession(timeToLive.toMillis()), OPEN_TIMEOUT)
-            .handle((outcome, error) -> {
-              opened(outcome, sent);
-              if (outcome instanceof Outcome.Committed) {
-                open.complete(null);
-              } else { // as a rule: too many are open
-                open.completeExceptionally(
-                    error != null ? error : new OverloadedException(String.valueOf(outcome), SOON));
-              }
-              return null;
-            });
   }
 
   private void opened(@Nullable Outcome outcome, long sent) {
@@ -229,43 +203,32 @@ public final class WriteSessions {
 
   private void keepAlive(ClientSession session) {
     long sent = nanoTime.getAsLong();
-    Duration timeout = timeToLive.dividedBy(3);
-    CompletableFuture<Void> _ =
-        submit(new Request.KeepAlive(session.id()), min(timeout, OPEN_TIMEOUT))
-            .handle((outcome, error) -> {
+    Duration timeout = Collections.min(List.of(timeToLive.dividedBy(3), TIMEOUT));
+    var _ = // after a failure the next tick tries again
+        submit(new Request.KeepAlive(session.id()), timeout)
+            .thenAccept(outcome -> {
               if (outcome instanceof Outcome.Committed) {
                 session.sign(sent);
               } else if (outcome instanceof Outcome.SessionUnknown) {
                 expired(session);
               }
-              return null; // else the next tick tries again
             });
-  }
-
-  private static Duration min(Duration a, Duration b) {
-    return a.compareTo(b) < 0 ? a : b;
   }
 
   // ---- ends ----------------------------------------------------------------------------------
 
-  /* Retired sessions that no caller needs, and the oldest of those in doubt if there are too many.
-   * */
+  /* Retired sessions that no caller needs, and the oldest of too many that are in doubt. */
   private void collectEnds(List<ClientSession> ends) {
     retired.stream().filter(ClientSession::isSettled).forEach(ends::add);
     retired.removeAll(ends);
-    long idle = retired.stream().filter(session -> !session.isBusy()).count();
-    for (ClientSession session : List.copyOf(retired)) {
-      if (idle > RETIRED && !session.isBusy()) {
-        retired.remove(session);
-        ends.add(session);
-        idle--;
-      }
-    }
+    List<ClientSession> idle = retired.stream().filter(session -> !session.isBusy()).toList();
+    ends.addAll(idle.subList(0, Math.max(0, idle.size() - RETIRED)));
+    retired.removeAll(ends);
   }
 
   /* A session that is not ended this way expires. */
   private void end(ClientSession session) {
-    var _ = submit(new Request.CloseSession(session.id()), END_TIMEOUT);
+    var _ = submit(new Request.CloseSession(session.id()), TIMEOUT);
   }
 
   /**

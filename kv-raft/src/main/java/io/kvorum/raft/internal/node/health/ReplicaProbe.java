@@ -15,7 +15,7 @@ import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
 import io.kvorum.raft.internal.group.read.ReadTimestamps;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.node.membership.Leadership;
 import io.kvorum.raft.internal.node.resources.NodeContext;
@@ -42,7 +42,7 @@ public final class ReplicaProbe implements ProgressCheck.Group {
   private final Checkpointer checkpointer;
   private final AppliedWaiters waiters;
   private final RaftGroup server;
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final ReadIndexes reads;
   private final OutageGate log;
   private final Scheduler scheduler;
@@ -54,17 +54,17 @@ public final class ReplicaProbe implements ProgressCheck.Group {
       Subject replica,
       Checkpointer checkpointer,
       AppliedWaiters waiters,
-      Submitter submitter,
+      WritePipeline pipeline,
       ReadIndexes reads,
       OutageGate log) {
     this.replica = replica;
     this.checkpointer = checkpointer;
     this.waiters = waiters;
     this.server = replica.server();
-    this.submitter = submitter;
+    this.pipeline = pipeline;
     this.reads = reads;
     this.log = log;
-    this.scheduler = submitter.scheduler();
+    this.scheduler = pipeline.scheduler();
     this.catchUp = new CatchUpProgress(scheduler);
   }
 
@@ -124,7 +124,7 @@ public final class ReplicaProbe implements ProgressCheck.Group {
       standing.add(Work.LOG);
     }
     sampledIndex = applied;
-    if (submitter.unanswered().isUnmet()) {
+    if (pipeline.unanswered().isUnmet()) {
       standing.add(Work.WRITES);
     }
     if (reads.unanswered().isUnmet()) {
@@ -135,7 +135,7 @@ public final class ReplicaProbe implements ProgressCheck.Group {
 
   @Override
   public void excuse() {
-    submitter.unanswered().answered();
+    pipeline.unanswered().answered();
     reads.unanswered().answered();
   }
 
@@ -175,8 +175,8 @@ public final class ReplicaProbe implements ProgressCheck.Group {
   /* A full disk, or the load of another group, says nothing against this replica. */
   private CompletableFuture<Reply> write() {
     return CompletableFuture.completedFuture(Commands.request(EMPTY))
-        .thenCompose(
-            request -> submitter.write(request, Submitter.Condition.NONE, deadline()).reply())
+        .thenCompose(request ->
+            pipeline.write(request, WritePipeline.Condition.NONE, true, null, deadline()).reply())
         .exceptionallyCompose(error -> {
           Throwable cause = CompletionCause.of(error);
           return cause instanceof OverloadedException || cause instanceof DiskFullException
@@ -184,7 +184,7 @@ public final class ReplicaProbe implements ProgressCheck.Group {
               : CompletableFuture.failedFuture(cause);
         })
         .thenApply(reply -> {
-          submitter.unanswered().answered();
+          pipeline.unanswered().answered();
           return reply;
         });
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node.replica;
 
-import io.kvorum.api.KvException;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -67,27 +66,18 @@ public final class FoundingGate implements AutoCloseable {
 
   /** Why a command must wait. Those that the cluster needs to get its voters pass. */
   Optional<String> obstacleTo(CommandPart part) {
-    Optional<String> obstacle = owner.obstacleToWrites().or(this::obstacle);
-    try {
-      return obstacle.isEmpty()
-              || Commands.decode(part.command()).requests().stream().allMatch(FoundingGate::passes)
-          ? Optional.empty()
-          : obstacle;
-    } catch (KvException | IllegalArgumentException malformed) {
-      return Optional.empty(); // it is refused when it is proposed
-    }
+    return owner
+        .obstacleToWrites()
+        .or(this::obstacle)
+        .filter(_ -> !Commands.requestsOf(part.command()).stream().allMatch(FoundingGate::passes));
   }
 
   private static boolean passes(Request request) {
-    return request instanceof Request.Once once
-        ? passes(once.request())
-        : request instanceof Request.Clock
-            || request instanceof Request.OpenSession
-            || request instanceof Request.KeepAlive
-            || request instanceof Request.CloseSession
-            || request instanceof Request.BeginHistory
-            || request instanceof Request.RaiseLevel
-            || request instanceof Request.Routes;
+    return switch (request.unnumbered()) {
+      case Request.OpenSession _, Request.KeepAlive _, Request.CloseSession _ -> true;
+      case Request.Clock _, Request.BeginHistory _, Request.RaiseLevel _, Request.Routes _ -> true;
+      default -> false;
+    };
   }
 
   private void watch() {

@@ -173,7 +173,7 @@ final class MemberErasure implements AutoCloseable {
         return obstacle;
       }
       parts = checkpointer.receivedParts();
-      ReplicaDisk.advance(replica.state(), replica.writeSide().submitter);
+      ReplicaDisk.advance(replica.state(), replica.writeSide().pipeline);
       long applied = store.appliedPosition().index();
       checkpointer.renew();
       cleanIndex = applied;

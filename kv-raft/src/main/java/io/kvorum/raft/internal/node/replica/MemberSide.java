@@ -12,7 +12,8 @@ import io.kvorum.raft.internal.group.member.EligibilityCheck;
 import io.kvorum.raft.internal.group.raft.FirstCommand;
 import io.kvorum.raft.internal.group.raft.GroupLevel;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.health.FailureDetector;
@@ -56,7 +57,7 @@ final class MemberSide {
   private final NodeContext context;
   private final GroupHandle handle;
   private final RaftGroup server;
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final Scheduler scheduler;
 
   /**
@@ -74,7 +75,7 @@ final class MemberSide {
     this.context = context;
     this.handle = handle;
     this.server = handle.server();
-    this.submitter = writeSide.submitter;
+    this.pipeline = writeSide.pipeline;
     this.scheduler = context.scheduler();
     NodeSettings settings = context.settings();
     Founding founding = settings.startup().founding();
@@ -129,7 +130,7 @@ final class MemberSide {
             handle.eligibility(),
             links,
             new NoOpBarrier(
-                submitter,
+                pipeline,
                 state.applied(),
                 membership,
                 context.group().join().isEmpty() ? null : settings.self().address()),
@@ -201,6 +202,6 @@ final class MemberSide {
       raise.add(new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server)));
     }
     raise.add(new Request.RaiseLevel(to));
-    return submitter.urgent(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
+    return pipeline.submit(WriteKind.URGENT, Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
   }
 }

@@ -7,7 +7,8 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.member.EligibilityCheck;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.node.membership.Membership;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *     member already
  */
 record NoOpBarrier(
-    Submitter submitter,
+    WritePipeline pipeline,
     AppliedWaiters waiters,
     Membership membership,
     @Nullable String joinAddress)
@@ -39,7 +40,7 @@ record NoOpBarrier(
 
   @Override
   public LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore) {
-    Deadline deadline = submitter.scheduler().deadline(COMMIT_TIMEOUT);
+    Deadline deadline = pipeline.scheduler().deadline(COMMIT_TIMEOUT);
 
     if (joinAddress != null) {
       membership.joinRequest().join(joinAddress, deadline, committedBefore);
@@ -49,7 +50,7 @@ record NoOpBarrier(
     LogPosition entry =
         Waiting.until(
                 deadline,
-                submitter.urgent(Commands.of(new Request.Clock(0)), deadline),
+                pipeline.submit(WriteKind.URGENT, Commands.of(new Request.Clock(0)), deadline),
                 UnavailableException::new)
             .position();
     // A copy of the whole store may come first: it takes as long as it takes.
@@ -58,7 +59,7 @@ record NoOpBarrier(
       if (!goOn.getAsBoolean()) {
         throw new UnavailableException("the replica is closing", null);
       }
-      submitter.scheduler().park(POLL_NANOS);
+      pipeline.scheduler().park(POLL_NANOS);
     }
     LogPosition _ = Waiting.until(deadline, applied, UnavailableException::new);
 

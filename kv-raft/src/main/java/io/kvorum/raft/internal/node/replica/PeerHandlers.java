@@ -9,7 +9,8 @@ import io.kvorum.raft.internal.group.blob.NodeBlobs;
 import io.kvorum.raft.internal.group.member.Handshake;
 import io.kvorum.raft.internal.group.member.Identities;
 import io.kvorum.raft.internal.group.read.ReadIndexes;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** A replica's handlers for the requests of other nodes. */
 record PeerHandlers(
     Replica replica,
-    Submitter submitter,
+    WritePipeline pipeline,
     ReadIndexes reads,
     Handshake handshake,
     Identities identities,
@@ -37,10 +38,10 @@ record PeerHandlers(
     dispatcher.on(PeerRequest.Submit.class, this::submit);
     dispatcher.onOwned(
         PeerRequest.SubmitAll.class,
-        (all, caller) -> submitter.together(() -> dispatcher.answerEach(all, caller)));
+        (all, caller) -> pipeline.together(() -> dispatcher.answerEach(all, caller)));
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
     dispatcher.on(PeerRequest.ReadLease.class, replica.readSide()::answer);
-    dispatcher.onOwned(PeerRequest.Turn.class, submitter.arbiter()::answer);
+    dispatcher.onOwned(PeerRequest.Turn.class, pipeline.arbiter()::answer);
     dispatcher.on(PeerRequest.Pause.class, replica.writeSide()::answerBarrier);
     dispatcher.on(PeerRequest.Resume.class, replica.writeSide()::answerBarrier);
     dispatcher.on(PeerRequest.CloseTimestamp.class, replica.writeSide()::answerBarrier);
@@ -75,7 +76,7 @@ record PeerHandlers(
                 replica
                     .leadership()
                     .transferHere(
-                        to.to(), Dispatcher.deadline(to.timeoutMillis(), submitter.scheduler()))));
+                        to.to(), Dispatcher.deadline(to.timeoutMillis(), pipeline.scheduler()))));
     // The promise first: a promise of an earlier term comes with a later term, and counts for
     // nothing.
     dispatcher.atOnce(
@@ -126,21 +127,21 @@ record PeerHandlers(
 
   /* A client numbers its writes, so they may be passed on twice. A lease goes to the leader itself. */
   private CompletableFuture<PeerAnswer> submit(PeerRequest.Submit submit) {
-    Deadline deadline = Dispatcher.deadline(submit.timeoutMillis(), submitter.scheduler());
+    Deadline deadline = Dispatcher.deadline(submit.timeoutMillis(), pipeline.scheduler());
     if (!submit.waiter().isEmpty()) {
       replica.server().tellNextCommit(submit.waiter());
     }
     boolean forwards =
         submit.mayForward() && !replica.server().isElected() && !Commands.isLease(submit.command());
     return (forwards
-            ? submitter.submit(submit.command(), deadline)
-            : submitter.submitHere(submit.command(), submit.firstSendBy(), deadline))
+            ? pipeline.submit(WriteKind.REPEATABLE, submit.command(), deadline)
+            : pipeline.submitHere(submit.command(), submit.firstSendBy(), deadline))
         .thenApply(reply -> new PeerAnswer.Applied(Replies.encode(reply)));
   }
 
   private CompletableFuture<PeerAnswer> readIndex(PeerRequest.ReadIndex read) {
     return reads
-        .findFor(read, Dispatcher.deadline(read.timeoutMillis(), submitter.scheduler()))
+        .findFor(read, Dispatcher.deadline(read.timeoutMillis(), pipeline.scheduler()))
         .thenApply(index -> {
           replica.server().tellCommitIndex(read.asker());
           return new PeerAnswer.Index(index.index(), index.term());

@@ -20,7 +20,8 @@ import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.watch.StoredCommits;
 import io.kvorum.raft.internal.group.watch.Watches;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -63,7 +64,7 @@ final class ReadSide {
       GroupHandle handle,
       Handshake handshake,
       OutageGate log,
-      Submitter submitter,
+      WritePipeline pipeline,
       BooleanSupplier hasLeaseLevel,
       Supplier<Set<String>> others,
       Function<ReadProto.Scope, TimestampSource> remoteTimestamps) {
@@ -102,7 +103,8 @@ final class ReadSide {
             new BoundedWaits(state.applied(), scheduler, lifecycle::refusal),
             state.machine().unapplied(),
             new ForkCheck(ServedStore.of(state)),
-            (ts, deadline) -> submitter.urgent(Commands.of(new Request.Clock(ts)), deadline),
+            (ts, deadline) ->
+                pipeline.submit(WriteKind.URGENT, Commands.of(new Request.Clock(ts)), deadline),
             context.threads().readers(),
             context.settings().retention());
     this.commits =

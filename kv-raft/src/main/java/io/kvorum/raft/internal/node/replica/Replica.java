@@ -37,6 +37,7 @@ import io.kvorum.raft.internal.group.read.ReadTimestamps;
 import io.kvorum.raft.internal.group.read.TimestampSource;
 import io.kvorum.raft.internal.group.turns.HotKeys;
 import io.kvorum.raft.internal.group.watch.Watches;
+import io.kvorum.raft.internal.group.write.WriteKind;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -182,7 +183,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
             handle,
             handshake,
             writeSide.log,
-            writeSide.submitter,
+            writeSide.pipeline,
             () -> level().has(Request.READ_LEASE_LEVEL),
             () -> membership().others(),
             this::timestamps);
@@ -195,7 +196,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     this.outcomes =
         new GroupOutcomes(
             call -> served,
-            writeSide.submitter,
+            writeSide.pipeline,
             readSide.readTimestamps,
             context.threads(),
             lifecycle);
@@ -216,7 +217,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
             this,
             state.machine().checkpointer(),
             state.applied(),
-            writeSide.submitter,
+            writeSide.pipeline,
             readSide.indexes,
             writeSide.log);
     this.progress =
@@ -226,8 +227,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
             server.electionMaxMillis(),
             scheduler);
     this.disk =
-        ReplicaDisk.of(
-            context, state, handle, writeSide.submitter, memberSide.leadership, progress);
+        ReplicaDisk.of(context, state, handle, writeSide.pipeline, memberSide.leadership, progress);
     this.maintenance = newMaintenance();
     this.erasure = new GroupErasure(this, owner, maintenance, disk.files());
     this.ownerSweeps = opened.add(scheduler.worker(this::sweepOwners));
@@ -264,7 +264,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
     dispatcher.atOnce(PeerRequest.Checksums.class, (ask, sender) -> divergence.answer(ask));
     new PeerHandlers(
             this,
-            writeSide.submitter,
+            writeSide.pipeline,
             readSide.indexes,
             handshake,
             identities,
@@ -331,7 +331,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
         context.group().cluster(),
         server,
         state.applied(),
-        writeSide.submitter,
+        writeSide.pipeline,
         readSide.watches,
         readSide.holds.own(),
         state.observation().counts(),
@@ -355,7 +355,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
 
   private GroupWrites newWrites() {
     return new GroupWrites(
-        writeSide.submitter,
+        writeSide.pipeline,
         memberSide.level,
         () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
         context.group().writeLimits(context.writes()),
@@ -487,7 +487,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
    */
   @Override
   public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
-    return writeSide.submitter.urgent(Commands.of(request), deadline);
+    return writeSide.pipeline.submit(WriteKind.URGENT, Commands.of(request), deadline);
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
@@ -632,7 +632,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   }
 
   public HotKeys hotKeys() {
-    return writeSide.submitter.arbiter().hotKeys();
+    return writeSide.pipeline.arbiter().hotKeys();
   }
 
   public GroupErasure erasure() {
@@ -774,7 +774,7 @@ public final class Replica implements Watchdog.Part, ReplicaProbe.Subject {
   /** Refuses new calls, and settles those under way. */
   private void settle() {
     Supplier<KvException> reason = state.lifecycle()::refusal;
-    writeSide.submitter.stop(reason);
+    writeSide.pipeline.stop(reason);
     readSide.stop(reason);
     state.applied().stop(reason);
   }

@@ -14,7 +14,8 @@ import io.kvorum.raft.internal.group.health.ProgressCheck;
 import io.kvorum.raft.internal.group.member.VotingEligibility;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.raft.Voters;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.node.membership.Leadership;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
@@ -45,7 +46,7 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
       NodeContext context,
       ReplicaState state,
       GroupHandle handle,
-      Submitter submitter,
+      WritePipeline pipeline,
       Leadership leadership,
       ProgressCheck progress) {
     RaftGroup server = handle.server();
@@ -54,7 +55,7 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
             ? new FileMaintenance(
                 repair(context, state, handle, rocks),
                 context.scrubber(),
-                () -> advance(state, submitter),
+                () -> advance(state, pipeline),
                 context.scheduler())
             : null;
     return new ReplicaDisk(
@@ -106,13 +107,13 @@ record ReplicaDisk(DiskHealth fitness, @Nullable FileMaintenance files) {
     return steps % 2 != 0 ? steps : ~steps;
   }
 
-  static void advance(ReplicaState state, Submitter submitter) {
+  static void advance(ReplicaState state, WritePipeline pipeline) {
     Deadline deadline = state.scheduler().deadline(ENTRY_TIMEOUT);
     Object _ =
         Waiting.until(
             deadline,
-            submitter
-                .urgent(Commands.of(new Request.Clock(0)), deadline)
+            pipeline
+                .submit(WriteKind.URGENT, Commands.of(new Request.Clock(0)), deadline)
                 .thenCompose(reply -> state.applied().await(reply.position().index())),
             UnavailableException::new);
   }

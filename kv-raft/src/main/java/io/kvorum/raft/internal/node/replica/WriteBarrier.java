@@ -12,7 +12,8 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.group.BarrierCalls;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
@@ -45,7 +46,7 @@ public final class WriteBarrier {
 
   private final ShortLock lock = new ShortLock();
   private final RaftGroup server;
-  private final Submitter submitter;
+  private final WritePipeline pipeline;
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
   private final Scheduler scheduler;
@@ -74,12 +75,12 @@ public final class WriteBarrier {
 
   WriteBarrier(
       RaftGroup server,
-      Submitter submitter,
+      WritePipeline pipeline,
       CheckpointableStore store,
       AppliedWaiters applied,
       Scheduler scheduler) {
     this.server = server;
-    this.submitter = submitter;
+    this.pipeline = pipeline;
     this.store = store;
     this.applied = applied;
     this.scheduler = scheduler;
@@ -152,7 +153,7 @@ public final class WriteBarrier {
 
   /* Complete when all earlier writes can be read here. */
   private CompletableFuture<PeerAnswer> hold(long number, Duration silence) {
-    return submitter
+    return pipeline
         .pause(this::passes)
         .thenCompose(quiet -> applied.await(server.lastIndex()))
         .thenApplyAsync(
@@ -184,12 +185,14 @@ public final class WriteBarrier {
       return CompletableFuture.failedFuture(wasTooLong());
     }
     Deadline deadline = scheduler.deadline(STEP);
-    return submitter
-        .urgentHere(Commands.of(new Request.Clock(to)), deadline)
+    return pipeline
+        .submit(WriteKind.URGENT_HERE, Commands.of(new Request.Clock(to)), deadline)
         .exceptionallyCompose(error ->
             CompletionCause.of(error) instanceof InvalidArgumentException // by the clock
-                ? submitter.urgentHere(
-                    Commands.of(new Request.Clock(to, Request.Clock.Kind.LEAP)), deadline)
+                ? pipeline.submit(
+                    WriteKind.URGENT_HERE,
+                    Commands.of(new Request.Clock(to, Request.Clock.Kind.LEAP)),
+                    deadline)
                 : CompletableFuture.failedFuture(error))
         .thenApply(reply -> {
           if (reply.position().term() != term.getAsLong() || alarm(number, SILENCE).isEmpty()) {
@@ -245,7 +248,7 @@ public final class WriteBarrier {
         scheduler.later(length, this::openWaiting);
       }
     }
-    submitter.resume();
+    pipeline.resume();
     return true;
   }
 

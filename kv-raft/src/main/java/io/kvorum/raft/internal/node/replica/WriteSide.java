@@ -10,7 +10,8 @@ import io.kvorum.raft.internal.group.maintenance.OutageGate;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.write.ReserveGate;
-import io.kvorum.raft.internal.group.write.Submitter;
+import io.kvorum.raft.internal.group.write.WriteKind;
+import io.kvorum.raft.internal.group.write.WritePipeline;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
@@ -25,7 +26,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** A replica's path into the log: the submitter, and the gates that may hold a write back. */
+/** A replica's path into the log: the pipeline, and the gates that may hold a write back. */
 final class WriteSide {
 
   private static final Duration SESSIONS_TIMEOUT = Duration.ofMillis(300);
@@ -33,7 +34,7 @@ final class WriteSide {
   final OutageGate log;
   final ClosedTimestamps closed;
   final FoundingGate founding;
-  final Submitter submitter;
+  final WritePipeline pipeline;
 
   private final WriteBarrier pauses;
   private final RaftGroup server;
@@ -54,8 +55,8 @@ final class WriteSide {
     this.log =
         new OutageGate(state.store(), server::term, state.clock(), closed::propose, scheduler);
     this.founding = opened.add(new FoundingGate(context, state, server, owner));
-    this.submitter =
-        new Submitter(
+    this.pipeline =
+        new WritePipeline(
             settings
                 .route()
                 .apply(LeaderRoute.of(server, log::propose, founding::obstacleTo, links)),
@@ -65,12 +66,12 @@ final class WriteSide {
             NodeMemory.maxSubmittedBytes(context.group()),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
-    state.events().feed(submitter.arbiter().tail());
-    this.pauses = new WriteBarrier(server, submitter, state.store(), state.applied(), scheduler);
+    state.events().feed(pipeline.arbiter().tail());
+    this.pauses = new WriteBarrier(server, pipeline, state.store(), state.applied(), scheduler);
   }
 
   private CompletableFuture<Reply> urgentlyHere(Request request, Deadline deadline) {
-    return submitter.urgentHere(Commands.of(request), deadline);
+    return pipeline.submit(WriteKind.URGENT_HERE, Commands.of(request), deadline);
   }
 
   /** The calls that pause writes at the leader, which may be this replica. */
@@ -93,7 +94,7 @@ final class WriteSide {
   /** Ends the write sessions, with a bounded wait. Without a leader they just expire. */
   void endSessions(Lifecycle lifecycle) {
     if (server.leader().isPresent()) {
-      submitter.sessions().close(lifecycle::refusal, SESSIONS_TIMEOUT);
+      pipeline.sessions().close(lifecycle::refusal, SESSIONS_TIMEOUT);
     }
   }
 }

@@ -34,7 +34,7 @@ final class TailTest {
   private static final Outcome CONFLICT = new Outcome.Conflict(ConflictKind.READ, A);
 
   private final ManualClock clock = new ManualClock();
-  private final SerialExecutor pipeline = new SerialExecutor(clock.scheduler(), false);
+  private final SerialExecutor pipeline = new SerialExecutor(clock.scheduler(), () -> false);
   private final Tail tail = new Tail(clock.scheduler(), pipeline);
   private long sequence;
 

@@ -49,8 +49,8 @@ final class ForwarderTest {
   private final ManualClock clock = new ManualClock();
   private final Scheduler scheduler = clock.scheduler();
   private final List<Sent> sent = new ArrayList<>();
-  private final Submitter submitter =
-      new Submitter(
+  private final WritePipeline pipeline =
+      new WritePipeline(
           new Following(),
           scheduler,
           new ReserveGate(new DiskReserve("n1", 2, () -> 1L << 40, scheduler), keys -> 0),
@@ -181,7 +181,7 @@ final class ForwarderTest {
     Reply refusal = new Reply(LogPosition.NONE, false, List.of(conflict));
     CompletableFuture<Reply> first = numbered();
     last().answer().complete(applied(0)); // opens the session
-    assertThat(last().each().get(0).firstSendBy()).isEqualTo(submitter.arbiter().process());
+    assertThat(last().each().get(0).firstSendBy()).isEqualTo(pipeline.arbiter().process());
     last().answer().complete(new PeerAnswer.Applied(Replies.encode(refusal)));
     assertThat(first).isCompletedWithValue(refusal);
 
@@ -204,14 +204,14 @@ final class ForwarderTest {
     List<CompletableFuture<Reply>> waiting = puts(2);
     sent.get(2).answer().completeExceptionally(new IOException("reset"));
     sent.get(3).answer().completeExceptionally(new NeverSentException("refused", null));
-    submitter.stop(() -> new UnavailableException("closed", null));
+    pipeline.stop(() -> new UnavailableException("closed", null));
 
     inDoubt.forEach(write -> failed(write, OutcomeUnknownException.class));
     neverSent.forEach(write -> failed(write, UnavailableException.class));
     waiting.forEach(write -> failed(write, UnavailableException.class));
     clock.advance(TIMEOUT);
     assertThat(sizes()).as("none that was given up").containsExactly(1, 1, 2, 2);
-    assertThat(submitter.inFlight().writes()).as("the first two").isEqualTo(2);
+    assertThat(pipeline.inFlight().writes()).as("the first two").isEqualTo(2);
   }
 
   @Test
@@ -219,7 +219,7 @@ final class ForwarderTest {
     puts(1);
     CompletableFuture<Reply> waiting = puts(2).get(1);
     leader = "n3";
-    submitter.scheduler().leaderSignal().announce();
+    pipeline.scheduler().leaderSignal().announce();
     clock.advance(ALARM.plusNanos(1));
     assertThat(sent).extracting(Sent::peer).containsExactly("n2", "n2", "n3", "n3", "n3");
     last().answer().complete(refused(Refusal.OVERLOADED));
@@ -230,7 +230,7 @@ final class ForwarderTest {
   void anAnswerOfTheWrongLengthIsNobodysOutcome() {
     List<CompletableFuture<Reply>> writes = batchOf(2);
     last().answer().complete(new PeerAnswer.Answers(List.of(applied(1))));
-    submitter.stop(() -> new UnavailableException("closed", null));
+    pipeline.stop(() -> new UnavailableException("closed", null));
     writes.forEach(write -> failed(write, OutcomeUnknownException.class));
   }
 
@@ -240,13 +240,14 @@ final class ForwarderTest {
     assertThat(sizes()).containsExactly(1, 1, PeerRequest.SubmitAll.MOST);
     assertThatThrownBy(this::put).isInstanceOf(OverloadedException.class);
     last().answer().complete(refused(Refusal.DISK_FULL));
-    assertThat(submitter.inFlight().writes()).isEqualTo(IN_FLIGHT - PeerRequest.SubmitAll.MOST);
+    assertThat(pipeline.inFlight().writes()).isEqualTo(IN_FLIGHT - PeerRequest.SubmitAll.MOST);
   }
 
   @Test
   void aLongCommandGoesAloneAndAtOnce() {
     puts(4);
-    assertThat(submitter.submit(command(0, Forwarder.BATCH_BYTES), deadline())).isNotDone();
+    assertThat(pipeline.submit(WriteKind.REPEATABLE, command(0, Forwarder.BATCH_BYTES), deadline()))
+        .isNotDone();
     assertThat(sizes()).containsExactly(1, 1, 2, 1);
   }
 
@@ -257,9 +258,12 @@ final class ForwarderTest {
     ByteString lease =
         Commands.of(
             new Request.Lease(new LeaseBatch(new UUID(1, 1), 1, 0, 5_000, "n", List.of(), false)));
-    assertThat(submitter.urgent(urgent, deadline())).isNotDone();
-    assertThat(submitter.submit(urgent, deadline())).isNotDone();
-    assertThat(submitter.lease(lease, Submitter.Condition.NONE, deadline())).isNotDone();
+    assertThat(pipeline.submit(WriteKind.URGENT, urgent, deadline())).isNotDone();
+    assertThat(pipeline.submit(WriteKind.REPEATABLE, urgent, deadline())).isNotDone();
+    assertThat(
+            pipeline.submit(
+                WriteKind.SIGN_OF_LIFE, lease, WritePipeline.Condition.NONE, deadline()))
+        .isNotDone();
     assertThat(sent.subList(2, sent.size()))
         .extracting(message -> message.each().get(0).command())
         .containsExactly(urgent, urgent, lease);
@@ -269,7 +273,11 @@ final class ForwarderTest {
   void onlySimilarTimeoutsShareAMessageAndTheShortestHolds() {
     puts(2);
     for (int millis : List.of(10_001, 8_001, 101, 1)) {
-      assertThat(submitter.submit(command(0, 1), scheduler.deadline(Duration.ofMillis(millis + 1))))
+      assertThat(
+              pipeline.submit(
+                  WriteKind.REPEATABLE,
+                  command(0, 1),
+                  scheduler.deadline(Duration.ofMillis(millis + 1))))
           .isNotDone();
     }
     clock.advance(ALARM);
@@ -308,12 +316,12 @@ final class ForwarderTest {
   }
 
   private CompletableFuture<Reply> put() {
-    return submitter.submit(command(keys++, 1), deadline());
+    return pipeline.submit(WriteKind.REPEATABLE, command(keys++, 1), deadline());
   }
 
   private CompletableFuture<Reply> numbered() {
     ByteString request = Commands.request(new Request.Write(List.of(Mutation.delete(new byte[1]))));
-    return submitter.write(request, Submitter.Condition.NONE, deadline()).reply();
+    return pipeline.write(request, WritePipeline.Condition.NONE, true, null, deadline()).reply();
   }
 
   private static ByteString command(int key, int bytes) {

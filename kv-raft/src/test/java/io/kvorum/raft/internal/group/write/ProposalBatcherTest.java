@@ -38,7 +38,7 @@ class ProposalBatcherTest {
   private final List<Proposed> proposed = new ArrayList<>();
   private final List<EntryTimes> times = new ArrayList<>();
   private final ManualClock clock = new ManualClock();
-  private final SerialExecutor owner = new SerialExecutor(clock.scheduler(), false);
+  private final SerialExecutor owner = new SerialExecutor(clock.scheduler(), () -> false);
   private final ProposalBatcher groups =
       new ProposalBatcher(this::propose, owner, clock.scheduler(), MAX_BYTES, times::add);
 

@@ -17,13 +17,13 @@ final class WriteAdmissionTest {
 
   @Test
   void theGroupsShareTheBytesAndEachKeepsALittle() {
-    stuck.enter(3_200);
+    Runnable leave = stuck.enter(3_200);
     healthy.enter(60);
 
     assertThatThrownBy(() -> healthy.enter(41)).isInstanceOf(OverloadedException.class);
     healthy.enter(40);
 
-    stuck.leave(3_200);
+    leave.run();
     healthy.enter(3_100);
     assertThat(healthy.now()).isEqualTo(new NodeStatistics.InFlight(3, 64, 3_200, 3_200));
   }

@@ -67,6 +67,13 @@ class WriteSessionsTest {
     return turn.thenApply(nothing -> reply);
   }
 
+  private static CompletableFuture<SequenceNumber> ticket(WriteSessions sessions) {
+    SequenceNumber ticket = sessions.poll();
+    return ticket == null
+        ? sessions.open().thenCompose(_ -> ticket(sessions))
+        : CompletableFuture.completedFuture(ticket);
+  }
+
   private long count(Class<? extends Request> kind) {
     return log.stream().filter(kind::isInstance).count();
   }
@@ -78,7 +85,7 @@ class WriteSessionsTest {
     holding = true;
     List<CompletableFuture<SequenceNumber>> tickets = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      tickets.add(sessions.ticket());
+      tickets.add(ticket(sessions));
     }
     assertThat(tickets).noneMatch(CompletableFuture::isDone);
     held.get(0).complete(null);
@@ -92,13 +99,13 @@ class WriteSessionsTest {
   void theNextWriteTriesAgainWhenNoSessionWasOpened() {
     WriteSessions sessions = sessions(HOUR);
     opens = new Outcome.Invalid("too many");
-    CompletableFuture<SequenceNumber> refused = sessions.ticket();
+    CompletableFuture<SequenceNumber> refused = ticket(sessions);
     assertThatThrownBy(refused::join)
         .isInstanceOf(CompletionException.class)
         .hasCauseInstanceOf(OverloadedException.class)
         .hasMessageContaining("too many");
     opens = new Outcome.Committed(0);
-    assertThat(sessions.ticket().join().sequence()).isEqualTo(1);
+    assertThat(ticket(sessions).join().sequence()).isEqualTo(1);
   }
 
   @Test
@@ -106,14 +113,14 @@ class WriteSessionsTest {
     WriteSessions sessions = sessions(HOUR);
     List<SequenceNumber> tickets = new ArrayList<>();
     for (int i = 0; i < 2 * InterpreterLimits.SESSION_WINDOW + 1; i++) {
-      tickets.add(sessions.ticket().join());
+      tickets.add(ticket(sessions).join());
     }
     assertThat(count(Request.OpenSession.class)).isEqualTo(3);
     assertThat(count(Request.CloseSession.class)).isZero();
     tickets.forEach(ticket -> ticket.session().answered(ticket));
     sessions.close(WriteSessionsTest::closed, Duration.ofSeconds(1));
     assertThat(count(Request.CloseSession.class)).isEqualTo(3);
-    assertThatThrownBy(() -> sessions.ticket().join())
+    assertThatThrownBy(() -> ticket(sessions).join())
         .hasCauseInstanceOf(UnavailableException.class);
   }
 
@@ -122,16 +129,16 @@ class WriteSessionsTest {
     WriteSessions sessions = sessions(HOUR);
     List<Long> retired = new ArrayList<>();
     for (int i = 0; i < WriteSessions.RETIRED + 3; i++) {
-      SequenceNumber lost = sessions.ticket().join();
+      SequenceNumber lost = ticket(sessions).join();
       retired.add(lost.session().id());
       lost.session().inDoubt(lost);
       for (int n = 1; n < InterpreterLimits.SESSION_WINDOW; n++) {
-        SequenceNumber next = sessions.ticket().join();
+        SequenceNumber next = ticket(sessions).join();
         assertThat(next.session()).isSameAs(lost.session());
         next.session().answered(next);
       }
     }
-    SequenceNumber last = sessions.ticket().join();
+    SequenceNumber last = ticket(sessions).join();
     last.session().answered(last);
     assertThat(log.stream().filter(Request.CloseSession.class::isInstance).toList())
         .containsExactly(
@@ -147,7 +154,7 @@ class WriteSessionsTest {
   @Test
   void aSessionIsKeptAliveWhileItIsUsedAndNotWhenItIsIdle() {
     WriteSessions sessions = sessions(HOUR);
-    SequenceNumber slow = sessions.ticket().join();
+    SequenceNumber slow = ticket(sessions).join();
     pass(sessions, Duration.ofMinutes(19));
     assertThat(count(Request.KeepAlive.class)).as("not oftener than needed").isZero();
     pass(sessions, Duration.ofMinutes(1));
@@ -157,7 +164,7 @@ class WriteSessionsTest {
     }
     assertThat(count(Request.KeepAlive.class)).isEqualTo(16);
     slow.session().answered(slow);
-    SequenceNumber quick = sessions.ticket().join();
+    SequenceNumber quick = ticket(sessions).join();
     quick.session().answered(quick);
     assertThat(quick.session()).isSameAs(slow.session());
     pass(sessions, Duration.ofMinutes(10));
@@ -168,7 +175,7 @@ class WriteSessionsTest {
       pass(sessions, Duration.ofMinutes(10));
     }
     assertThat(count(Request.KeepAlive.class)).as("idle").isEqualTo(17);
-    SequenceNumber next = sessions.ticket().join();
+    SequenceNumber next = ticket(sessions).join();
     assertThat(next.session()).isNotSameAs(slow.session());
     assertThat(count(Request.OpenSession.class)).isEqualTo(2);
   }
@@ -176,16 +183,16 @@ class WriteSessionsTest {
   @Test
   void aSessionThatMayHaveExpiredIsNotUsed() {
     WriteSessions sessions = sessions(HOUR);
-    SequenceNumber first = sessions.ticket().join();
+    SequenceNumber first = ticket(sessions).join();
     first.session().answered(first);
     nanos.addAndGet(HOUR.toNanos());
-    assertThat(sessions.ticket().join().session()).isNotSameAs(first.session());
+    assertThat(ticket(sessions).join().session()).isNotSameAs(first.session());
   }
 
   @Test
   void aSessionInDoubtIsKeptAliveWhileItIsIdleAndAfterAnOutage() {
     WriteSessions sessions = sessions(HOUR);
-    SequenceNumber lost = sessions.ticket().join();
+    SequenceNumber lost = ticket(sessions).join();
     lost.session().inDoubt(lost);
     for (int i = 0; i < 30; i++) {
       pass(sessions, Duration.ofMinutes(20));
@@ -193,7 +200,7 @@ class WriteSessionsTest {
     assertThat(count(Request.KeepAlive.class)).isEqualTo(30);
 
     nanos.addAndGet(HOUR.multipliedBy(50).toNanos());
-    assertThat(sessions.ticket().join().session()).isNotSameAs(lost.session());
+    assertThat(ticket(sessions).join().session()).isNotSameAs(lost.session());
     log.clear();
     sessions.tick();
     assertThat(log).containsExactly(new Request.KeepAlive(lost.session().id()));
@@ -207,9 +214,9 @@ class WriteSessionsTest {
   @Test
   void anExpiredSessionIsReplaced() {
     WriteSessions sessions = sessions(HOUR);
-    SequenceNumber first = sessions.ticket().join();
+    SequenceNumber first = ticket(sessions).join();
     sessions.expired(first.session());
-    assertThat(sessions.ticket().join().session().id()).isNotEqualTo(first.session().id());
+    assertThat(ticket(sessions).join().session().id()).isNotEqualTo(first.session().id());
   }
 
   private static UnavailableException closed() {

@@ -13,6 +13,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.CriticalPath;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -52,7 +53,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Commands at a replica that follows n2, and whose disk is low, unless a test says otherwise. */
-final class SubmitterTest {
+final class WritePipelineTest {
 
   private static final ByteString URGENT = Commands.of(new Request.Clock(7));
 
@@ -60,19 +61,19 @@ final class SubmitterTest {
   private final List<String> asked = new ArrayList<>();
   private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
   private final List<Proposed> proposed = new ArrayList<>();
-  private final Submitter submitter = withFreeBytes(1);
+  private final WritePipeline pipeline = withFreeBytes(1);
 
   private Runnable atLookupOfLeader = () -> {};
   private boolean leads;
 
   private record Proposed(ProposalGate entry, CompletableFuture<Reply> reply) {}
 
-  private Submitter withFreeBytes(long free) {
-    return submitter(free, new WriteBudget(10, 1_000), 1_000);
+  private WritePipeline withFreeBytes(long free) {
+    return pipeline(free, new WriteBudget(10, 1_000), 1_000);
   }
 
-  private Submitter submitter(long free, WriteBudget budget, int commandBytes) {
-    return new Submitter(
+  private WritePipeline pipeline(long free, WriteBudget budget, int commandBytes) {
+    return new WritePipeline(
         new Route(),
         scheduler,
         new ReserveGate(new DiskReserve("n1", 2, () -> free, scheduler), keys -> 0),
@@ -90,9 +91,9 @@ final class SubmitterTest {
   @Test
   void goToTheLeader() {
     ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
-    assertThatThrownBy(() -> submitter.submit(put, deadline()))
+    assertThatThrownBy(() -> pipeline.submit(WriteKind.REPEATABLE, put, deadline()))
         .isInstanceOf(DiskFullException.class);
-    assertThat(submitter.urgent(URGENT, deadline())).isNotDone();
+    assertThat(pipeline.submit(WriteKind.URGENT, URGENT, deadline())).isNotDone();
     assertThat(asked).containsExactly("n2");
   }
 
@@ -100,8 +101,8 @@ final class SubmitterTest {
   void areRefusedIfTheyAreMeantForThisReplicaAlone() {
     for (CompletableFuture<Reply> reply :
         List.of(
-            submitter.urgentHere(URGENT, deadline()),
-            submitter.submitHere(URGENT, 0, deadline()))) {
+            pipeline.submit(WriteKind.URGENT_HERE, URGENT, deadline()),
+            pipeline.submitHere(URGENT, 0, deadline()))) {
       assertThatThrownBy(reply::join)
           .hasCauseInstanceOf(NotLeaderHereException.class)
           .hasMessageContaining("n2");
@@ -111,26 +112,40 @@ final class SubmitterTest {
 
   @Test
   void onlySoManyWritesWaitForACondition() {
-    CompletableFuture<ByteString> condition = new CompletableFuture<>();
-    for (int i = 0; i < 10; i++) {
-      assertThat(submitter.writeAfter(1, () -> condition, true, null, deadline()).reply())
-          .isNotDone();
-    }
-    assertThatThrownBy(() -> submitter.writeAfter(1, () -> condition, true, null, deadline()))
-        .isInstanceOf(OverloadedException.class);
-    assertThat(submitter.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
+    List<Runnable> waiting = IntStream.range(0, 10).mapToObj(_ -> pipeline.delay(1)).toList();
+    assertThatThrownBy(() -> pipeline.delay(1)).isInstanceOf(OverloadedException.class);
+    assertThat(pipeline.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
 
-    condition.completeExceptionally(new IllegalStateException("it never comes true"));
-    assertThat(submitter.writeAfter(1, CompletableFuture::new, true, null, deadline()).reply())
-        .isNotDone();
+    waiting.getFirst().run();
+    assertThat(pipeline.delay(1)).isNotNull();
+  }
+
+  @Test
+  void theApplyAndTheTimersLeavePredictionsToAnotherThread() {
+    WritePipeline roomy = withFreeBytes(1L << 40);
+    assertThat(ownerForTheCriticalPath(roomy)).isSameAs(Thread.currentThread());
+
+    Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
+    roomy.arbiter().tail().carriedOut(1, List.of(transaction("aa")), List.of(conflict));
+
+    assertThat(ownerForTheCriticalPath(roomy)).isNotSameAs(Thread.currentThread());
+  }
+
+  private Thread ownerForTheCriticalPath(WritePipeline at) {
+    CompletableFuture<Thread> owner = new CompletableFuture<>();
+    atLookupOfLeader = () -> owner.complete(Thread.currentThread());
+    CriticalPath.run(() -> at.submit(WriteKind.URGENT, URGENT, deadline()).isDone());
+    return owner.join();
   }
 
   @Test
   void aWriteLeavesItsPlaceBeforeItsCallerIsAnswered() {
-    Submitter roomy = withFreeBytes(1L << 40);
+    WritePipeline roomy = withFreeBytes(1L << 40);
     ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
     CompletableFuture<Integer> inFlight =
-        roomy.submit(put, deadline()).thenApply(reply -> roomy.inFlight().writes());
+        roomy
+            .submit(WriteKind.REPEATABLE, put, deadline())
+            .thenApply(reply -> roomy.inFlight().writes());
     assertThat(roomy.inFlight().writes()).isOne();
 
     Reply applied = new Reply(new LogPosition(1, 2), false, List.of(new Outcome.Committed(7)));
@@ -141,11 +156,11 @@ final class SubmitterTest {
 
   @Test
   void aWriteThatEndsWhileItsAttemptIsPreparedLeavesOnce() {
-    Submitter roomy = withFreeBytes(1L << 40);
+    WritePipeline roomy = withFreeBytes(1L << 40);
     ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
     atLookupOfLeader = () -> roomy.stop(() -> new UnavailableException("it stops", null));
 
-    assertThat(roomy.submit(put, deadline())).isCompletedExceptionally();
+    assertThat(roomy.submit(WriteKind.REPEATABLE, put, deadline())).isCompletedExceptionally();
 
     assertThat(asked).isEmpty();
     assertThat(roomy.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
@@ -154,7 +169,7 @@ final class SubmitterTest {
   @Test
   void atTheLeaderAReaderOvertakesAWriterUntilThatIsInAnEntry() {
     leads = true;
-    Submitter leader = withFreeBytes(1L << 40);
+    WritePipeline leader = withFreeBytes(1L << 40);
     Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
     leader.arbiter().tail().followsLog();
     leader.arbiter().tail().carriedOut(1, List.of(transaction("aa")), List.of(conflict));
@@ -177,7 +192,7 @@ final class SubmitterTest {
   @Test
   void aForwardedWriteThatWouldLoseToAnEarlierCommitIsAnswered() {
     leads = true;
-    Submitter leader = withFreeBytes(1L << 40);
+    WritePipeline leader = withFreeBytes(1L << 40);
     Tail tail = leader.arbiter().tail();
     tail.followsLog();
     List<Request> entry = List.of(new Request.Once(1, 1, 0, transaction("aa")), transaction("aa"));
@@ -202,10 +217,10 @@ final class SubmitterTest {
   @Test
   void aGroupThatStopsDuringAPauseLeavesItsPlacesInFlight() {
     leads = true;
-    Submitter leader = withFreeBytes(1L << 40);
+    WritePipeline leader = withFreeBytes(1L << 40);
     assertThat(leader.pause(request -> true)).isDone();
     ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
-    CompletableFuture<Reply> held = leader.submit(put, deadline());
+    CompletableFuture<Reply> held = leader.submit(WriteKind.REPEATABLE, put, deadline());
 
     leader.stop(() -> new UnavailableException("it stops", null));
 
@@ -217,7 +232,7 @@ final class SubmitterTest {
   @Test
   void aPauseHoldsLaterWritesUpAndLetsThemGoBeforeTheNextPause() {
     leads = true;
-    Submitter leader = withFreeBytes(1L << 40);
+    WritePipeline leader = withFreeBytes(1L << 40);
     run(leader, "xx");
     apply(0); // opens the session
     CompletableFuture<?> quiet = leader.pause(request -> true);
@@ -226,7 +241,7 @@ final class SubmitterTest {
     apply(1);
     assertThat(quiet).isDone();
     assertThat(proposed).hasSize(2);
-    assertThat(leader.urgent(URGENT, deadline())).isNotDone();
+    assertThat(leader.submit(WriteKind.URGENT, URGENT, deadline())).isNotDone();
     apply(2);
 
     CompletableFuture<?> next =
@@ -245,7 +260,7 @@ final class SubmitterTest {
   void writesOfAnyLengthAndNumberWaitForAReservationUpToTheLimit() {
     leads = true;
     int limit = 600;
-    Submitter leader = submitter(1L << 40, new WriteBudget(limit, 1 << 24), 1 << 20);
+    WritePipeline leader = pipeline(1L << 40, new WriteBudget(limit, 1 << 24), 1 << 20);
     Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
     leader.arbiter().tail().carriedOut(1, List.of(transaction("aa")), List.of(conflict));
     Mutation large = Mutation.put(new byte[] {'a'}, new byte[300_000]);
@@ -277,7 +292,7 @@ final class SubmitterTest {
     byte[] key = {'a'};
     Set<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);
     written.add(key);
-    var run = Map.of(submitter.arbiter(), new Run(written, List.of(), false));
+    var run = Map.of(pipeline.arbiter(), new Run(written, List.of(), false));
     CallTurns<Boolean> dropped = call();
 
     assertThat(dropped.afterDrop(run, key, Duration.ofMillis(15).toNanos())).isCompleted();
@@ -310,7 +325,7 @@ final class SubmitterTest {
 
           @Override
           public Arbiter groupOf(byte[] key) {
-            return submitter.arbiter();
+            return pipeline.arbiter();
           }
         };
     return new CallTurns<>(atOnce, new CallPriority(scheduler), deadline());
@@ -361,12 +376,13 @@ final class SubmitterTest {
     proposed.get(entry).reply().complete(reply);
   }
 
-  private PendingWrite run(Submitter at, String keys) {
+  private PendingWrite run(WritePipeline at, String keys) {
     return write(at, transaction(keys));
   }
 
-  private PendingWrite write(Submitter at, Request request) {
-    return at.write(Commands.request(request), Submitter.Condition.NONE, deadline());
+  private PendingWrite write(WritePipeline at, Request request) {
+    return at.write(
+        Commands.request(request), WritePipeline.Condition.NONE, true, null, deadline());
   }
 
   /* It reads the key of the first letter, and deletes that of the second. */
