@@ -69,6 +69,11 @@ public final class ManualClock implements Ticker, Scheduler.Delays {
     return !tasks.isEmpty();
   }
 
+  /** Lets time pass, and runs no task. */
+  public synchronized void skip(Duration time) {
+    nanos += time.toNanos();
+  }
+
   /** Lets time pass, and runs each task at its time. */
   public void advance(Duration time) {
     long end = nanos + time.toNanos();

@@ -5,13 +5,12 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.TransactionId;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -239,7 +238,7 @@ public final class CallTurns<S> {
         pending.lastWriterIn(
             seesTail() ? Stream.concat(unassumable, scans.stream()).toList() : ALL);
     if (obstacle != null) {
-      return endOf(List.of(obstacle)).thenCompose(ended -> starts.begin(deadline));
+      return endOf(Stream.of(obstacle)).thenCompose(ended -> starts.begin(deadline));
     } else if (seesTail() && tail.isWhole()) {
       return starts.beginFirst(deadline);
     }
@@ -248,13 +247,13 @@ public final class CallTurns<S> {
       return starts.begin(deadline);
     } else if (!tail.hasReplica() && rival.startTs() != chainedTs) {
       // A client sees only its own writes, and these only on top of their own snapshot.
-      if (rival.startTs() == TransactionRequest.BLIND) {
+      if (rival.isBlind()) {
         return starts.begin(deadline);
       }
       chainedTs = rival.startTs();
-      return CompletableFuture.completedFuture(starts.at(rival.firstKey(), chainedTs));
+      return CompletableFuture.completedFuture(starts.at(rival.changes.firstKey(), chainedTs));
     }
-    return endOf(List.of(rival)).thenCompose(ended -> starts.begin(deadline));
+    return endOf(Stream.of(rival)).thenCompose(ended -> starts.begin(deadline));
   }
 
   /**
@@ -264,21 +263,13 @@ public final class CallTurns<S> {
   public CompletableFuture<Boolean> awaitTail(Map<Arbiter, ? extends RunKeys> run) {
     seesTail = false;
     leave();
-    List<PendingRequest> rivals = new ArrayList<>();
-    for (Arbiter group : run.keySet()) {
-      PendingRequest rival = group.tail().underWay().lastWriterIn(ALL);
-      if (rival != null) {
-        rivals.add(rival);
-      }
-    }
-    return endOf(rivals);
+    return endOf(run.keySet().stream().map(group -> group.tail().underWay().lastWriterIn(ALL)));
   }
 
-  private CompletableFuture<Boolean> endOf(List<PendingRequest> rivals) {
+  private CompletableFuture<Boolean> endOf(Stream<@Nullable PendingRequest> rivals) {
+    var ends = rivals.filter(Objects::nonNull).map(rival -> rival.ended);
     CompletableFuture<Boolean> ended =
-        CompletableFuture.allOf(
-                rivals.stream().map(PendingRequest::ended).toArray(CompletableFuture<?>[]::new))
-            .thenApply(all -> true);
+        CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new)).thenApply(_ -> true);
     long nanos = Math.min(MAX_WAIT_NANOS, deadline.remainingNanos() / 4);
     return deadline.ticker().completeOnTimeout(ended, false, nanos, TimeUnit.NANOSECONDS);
   }

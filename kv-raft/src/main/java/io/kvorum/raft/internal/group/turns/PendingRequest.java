@@ -60,6 +60,8 @@ public final class PendingRequest {
 
   final NavigableMap<byte[], Change> changes = new TreeMap<>(Arrays::compareUnsigned);
   final CompletableFuture<Boolean> proposed = new CompletableFuture<>();
+
+  /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   // of the owner of the pipeline
@@ -144,11 +146,6 @@ public final class PendingRequest {
     return transaction.startTs();
   }
 
-  /** One of the keys that it changes; there must be one. */
-  byte[] firstKey() {
-    return changes.firstKey();
-  }
-
   /** The leader has put it into an entry, which is on its way to the followers. */
   public void proposed() {
     proposed.complete(true);
@@ -173,10 +170,5 @@ public final class PendingRequest {
   /** Whether that is this one. */
   public boolean overtakes(@Nullable PendingRequest earlier) {
     return earlier != null && earlier.id.equals(passed);
-  }
-
-  /** Completes, and never fails, when its outcome can be read or the tail has dropped it. */
-  CompletableFuture<Boolean> ended() {
-    return ended.copy();
   }
 }

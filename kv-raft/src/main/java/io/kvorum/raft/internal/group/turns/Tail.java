@@ -348,7 +348,7 @@ public final class Tail {
       if (rival == null) {
         return CompletableFuture.completedFuture(true);
       }
-      return isReplica ? CompletableFuture.anyOf(rival.proposed, rival.ended) : rival.ended();
+      return isReplica ? CompletableFuture.anyOf(rival.proposed, rival.ended) : rival.ended.copy();
     }
   }
 

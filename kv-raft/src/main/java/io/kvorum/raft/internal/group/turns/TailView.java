@@ -140,10 +140,8 @@ public final class TailView {
   private Change changeOf(byte[] key) {
     Deque<Update> updates = new ArrayDeque<>(0);
     Write base =
-        find(
-            writes,
-            other -> Arrays.compareUnsigned(other, key),
-            true,
+        lastOf(
+            key,
             write -> {
               write.change().updates().reversed().forEach(updates::addFirst);
               return write.change().write() != null;
@@ -152,9 +150,13 @@ public final class TailView {
   }
 
   private @Nullable Write lastOf(byte[] key) {
+    return lastOf(key, _ -> true);
+  }
+
+  private @Nullable Write lastOf(byte[] key, Predicate<Write> wanted) {
     return isEmpty()
         ? null
-        : find(writes, other -> Arrays.compareUnsigned(other, key), true, write -> true);
+        : find(writes, other -> Arrays.compareUnsigned(other, key), true, wanted);
   }
 
   /* Below 0 for a key before the range, and above 0 for one behind it. */

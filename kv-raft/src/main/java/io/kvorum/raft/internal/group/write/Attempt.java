@@ -13,6 +13,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.group.turns.Arbiter;
 import io.kvorum.raft.internal.group.turns.PendingRequest;
+import io.kvorum.raft.internal.group.turns.Tail;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
@@ -50,7 +51,7 @@ final class Attempt implements ProposalBatcher.Proposal {
    */
   Verdict goesTo(@Nullable String replica) {
     leader = replica;
-    sender = write.sender();
+    sender = write.progress.mayBeInLog() ? Arbiter.SENT_BEFORE : write.firstSendBy;
     if ((replica != null && timeoutMillis() == 0) || !write.becomes(this)) {
       return Verdict.notYet(write.progress.problem()); // it has ended, or is about to
     }
@@ -92,9 +93,11 @@ final class Attempt implements ProposalBatcher.Proposal {
     return request;
   }
 
-  /** The arbiter has let it pass, and must be told its end. */
-  void admitted() {
-    isAdmitted = true;
+  /** Has the arbiter judge it; null if it may go on. The arbiter is then told its end. */
+  Tail.@Nullable Refusal admit() {
+    Tail.Refusal refusal = request == null ? null : write.pipeline.arbiter.admit(request, sender);
+    isAdmitted = refusal == null;
+    return refusal;
   }
 
   @Override
@@ -177,21 +180,18 @@ final class Attempt implements ProposalBatcher.Proposal {
   /** The leader has answered for this command. */
   void answered(Response<PeerAnswer.Applied> response) {
     PeerAnswer.Applied applied = response.answer().orElse(null);
-    PeerAnswer.Refused refused = response.refusal().orElse(null);
-    if (applied != null) {
-      Reply reply;
-      try {
-        reply = Replies.decode(applied.reply());
-      } catch (RuntimeException e) {
-        unreadable(e);
-        return;
-      }
-      applied(reply, null);
-    } else if (refused != null) {
-      refused(leader + ": " + refused.why(), refused);
-    } else {
-      unreadable(response.cause());
+    if (applied == null) {
+      response.refusal().ifPresentOrElse(this::refusedByLeader, () -> unreadable(response.cause()));
+      return;
     }
+    Reply reply;
+    try {
+      reply = Replies.decode(applied.reply());
+    } catch (RuntimeException e) {
+      unreadable(e);
+      return;
+    }
+    applied(reply, null);
   }
 
   private void unreadable(Throwable why) {
@@ -203,10 +203,8 @@ final class Attempt implements ProposalBatcher.Proposal {
     if (cause instanceof NeverSentException) {
       notSent(String.valueOf(cause.getMessage()));
     } else {
-      write.lost(
-          this,
-          "the connection to the leader " + leader + " broke; the write may still commit",
-          cause);
+      String why = "the connection to the leader " + leader + " broke; the write may still commit";
+      write.lost(this, why, cause);
     }
   }
 
@@ -215,7 +213,8 @@ final class Attempt implements ProposalBatcher.Proposal {
     write.refused(this, null, why);
   }
 
-  private void refused(String why, PeerAnswer.Refused refused) {
+  private void refusedByLeader(PeerAnswer.Refused refused) {
+    String why = leader + ": " + refused.why();
     switch (refused.refusal()) {
       case NOT_LEADER, UNAVAILABLE, STOPPED -> write.refused(this, null, why);
       case OVERLOADED ->

@@ -31,8 +31,10 @@ final class ClientSession {
   private long carried = 1; // the highest floor that is certain to have reached the state machine
   private int underWay;
   private int inDoubt;
-  private long lastUse;
-  private long lastSign; // of life: the session did not expire before this and its time to live
+
+  // written under lock
+  private volatile long lastUse;
+  private volatile long lastSign; // of life: it did not expire before this and its time to live
 
   /**
    * @param openedNanos when the request that opened it was sent
@@ -106,15 +108,11 @@ final class ClientSession {
   }
 
   long nanosSinceSign(long nowNanos) {
-    try (var _ = lock.hold()) {
-      return nowNanos - lastSign;
-    }
+    return nowNanos - lastSign;
   }
 
   long nanosSinceUse(long nowNanos) {
-    try (var _ = lock.hold()) {
-      return nowNanos - lastUse;
-    }
+    return nowNanos - lastUse;
   }
 
   /** Whether a write is under way. */

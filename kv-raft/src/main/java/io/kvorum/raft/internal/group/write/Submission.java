@@ -51,10 +51,10 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   final WriteKind kind;
   final ByteString content;
   final Deadline deadline;
+  final long firstSendBy;
   final SubmissionState progress = new SubmissionState();
 
   private final WritePipeline.Condition condition;
-  private final long firstSendBy;
   private final CompletableFuture<Boolean> callInDoubt;
   private final CompletableFuture<Reply> result = new CompletableFuture<>();
   private final AtomicInteger holds = new AtomicInteger(1);
@@ -115,11 +115,6 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     Runnable leaveNext = limits.enter(bytes());
     leavePlace.run();
     leavePlace = leaveNext;
-  }
-
-  /** For the next attempt, see {@link Arbiter#admit}. */
-  long sender() {
-    return progress.mayBeInLog() ? Arbiter.SENT_BEFORE : firstSendBy;
   }
 
   // ---- the next attempt ----------------------------------------------------------------------

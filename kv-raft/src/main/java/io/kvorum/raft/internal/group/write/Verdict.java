@@ -23,10 +23,6 @@ sealed interface Verdict {
   record Refuse(String why, @Nullable RuntimeException error, @Nullable Outcome outcome)
       implements Verdict {}
 
-  static Verdict passAfter(CompletableFuture<?> event) {
-    return new Wait(event.thenApply(happened -> PASS));
-  }
-
   static Verdict notYet(String why) {
     return new Refuse(why, null, null);
   }

@@ -138,9 +138,7 @@ public final class WritePipeline {
     this.open = new OpenCalls<>(scheduler);
     this.unanswered =
         new UnansweredCalls(() -> open.all().stream().anyMatch(Submission::isOrdinary));
-    this.sessions =
-        new WriteSessions(
-            own(WriteKind.SIGN_OF_LIFE), scheduler, sessionTimeToLive, scheduler::nanos);
+    this.sessions = new WriteSessions(own(WriteKind.SIGN_OF_LIFE), scheduler, sessionTimeToLive);
     this.arbiter = new Arbiter(route, scheduler, owner, this::delay, own(WriteKind.URGENT));
     this.throttle = new MoveThrottle(scheduler);
     this.batcher =
@@ -363,14 +361,12 @@ public final class WritePipeline {
       return Verdict.PASS;
     }
     attempt.write.countIn(delayed);
-    return Verdict.passAfter(delay);
+    return new Verdict.Wait(delay.thenApply(_ -> Verdict.PASS));
   }
 
   private Verdict mayWin(Attempt attempt) {
-    PendingRequest request = attempt.request();
-    Tail.Refusal refusal = request == null ? null : arbiter.admit(request, attempt.sender());
+    Tail.Refusal refusal = attempt.admit();
     if (refusal == null) {
-      attempt.admitted();
       return Verdict.PASS;
     }
     Verdict lost = new Verdict.Refuse("it would lose", null, refusal.outcome());

@@ -22,7 +22,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,6 @@ public final class WriteSessions {
   private final BiFunction<ByteString, Deadline, CompletableFuture<Reply>> log;
   private final Scheduler scheduler;
   private final Duration timeToLive;
-  private final LongSupplier nanoTime;
 
   // guarded by lock
   private final Deque<ClientSession> retired = new ArrayDeque<>();
@@ -75,17 +73,14 @@ public final class WriteSessions {
   /**
    * @param log brings a command into the log
    * @param timeToLive of a session without a sign of life
-   * @param nanoTime as System.nanoTime
    */
   WriteSessions(
       BiFunction<ByteString, Deadline, CompletableFuture<Reply>> log,
       Scheduler scheduler,
-      Duration timeToLive,
-      LongSupplier nanoTime) {
+      Duration timeToLive) {
     this.log = log;
     this.scheduler = scheduler;
     this.timeToLive = timeToLive;
-    this.nanoTime = nanoTime;
   }
 
   // ---- numbers -------------------------------------------------------------------------------
@@ -95,7 +90,7 @@ public final class WriteSessions {
     List<ClientSession> ends = new ArrayList<>();
     SequenceNumber ticket;
     try (var _ = lock.hold()) {
-      ticket = closed == null ? take(nanoTime.getAsLong(), ends) : null;
+      ticket = closed == null ? take(scheduler.nanos(), ends) : null;
     }
     ends.forEach(this::end);
     return ticket;
@@ -114,7 +109,7 @@ public final class WriteSessions {
       }
       opening = open;
     }
-    long sent = nanoTime.getAsLong();
+    long sent = scheduler.nanos();
     var _ =
         submit(new Request.OpenSession(timeToLive.toMillis()), TIMEOUT)
             .handle((outcome, error) -> {
@@ -183,7 +178,7 @@ public final class WriteSessions {
       if (closed != null) {
         return;
       }
-      long now = nanoTime.getAsLong();
+      long now = scheduler.nanos();
       ClientSession session = current;
       if (session != null
           && session.isSettled()
@@ -202,7 +197,7 @@ public final class WriteSessions {
   }
 
   private void keepAlive(ClientSession session) {
-    long sent = nanoTime.getAsLong();
+    long sent = scheduler.nanos();
     Duration timeout = Collections.min(List.of(timeToLive.dividedBy(3), TIMEOUT));
     var _ = // after a failure the next tick tries again
         submit(new Request.KeepAlive(session.id()), timeout)

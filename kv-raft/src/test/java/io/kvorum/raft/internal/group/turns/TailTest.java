@@ -175,10 +175,10 @@ final class TailTest {
     PendingRequest pending = parse(first);
     assertThat(tail.enter(pending, true)).isNull();
     tail.carriedOut(2, List.of(first), List.of(new Outcome.Committed(11)));
-    assertThat(pending.ended()).as("before it can be read").isNotDone();
+    assertThat(pending.ended).as("before it can be read").isNotDone();
     tail.applied();
 
-    assertThat(pending.ended()).isDone();
+    assertThat(pending.ended).isDone();
     assertThat(seen(A)).isEqualTo(write(A, 1));
     assertThat(tail.viewAt(11).isEmpty()).isTrue();
     assertThat(admits(put(A, 2))).isFalse();
@@ -219,7 +219,7 @@ final class TailTest {
 
     assertThat(seen(A)).isNull();
     assertThat(seen(B)).isEqualTo(write(B, 1));
-    assertThat(truncated.ended()).isDone();
+    assertThat(truncated.ended).isDone();
   }
 
   @Test

@@ -34,9 +34,9 @@ class WriteSessionsTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private final Scheduler scheduler = new ManualClock().scheduler();
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
   private final AtomicLong ts = new AtomicLong(100);
-  private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it runs over
   private final Queue<Request> log = new ConcurrentLinkedQueue<>();
   private final List<CompletableFuture<Void>> held = new ArrayList<>();
   private volatile boolean holding;
@@ -48,7 +48,8 @@ class WriteSessionsTest {
   }
 
   private WriteSessions sessions(Duration timeToLive) {
-    return new WriteSessions(this::submit, scheduler, timeToLive, nanos::get);
+    clock.skip(Duration.ofNanos(Long.MAX_VALUE - 1_000)); // it runs over
+    return new WriteSessions(this::submit, scheduler, timeToLive);
   }
 
   private CompletableFuture<Reply> submit(ByteString command, Deadline deadline) {
@@ -185,7 +186,7 @@ class WriteSessionsTest {
     WriteSessions sessions = sessions(HOUR);
     SequenceNumber first = ticket(sessions).join();
     first.session().answered(first);
-    nanos.addAndGet(HOUR.toNanos());
+    clock.skip(HOUR);
     assertThat(ticket(sessions).join().session()).isNotSameAs(first.session());
   }
 
@@ -199,7 +200,7 @@ class WriteSessionsTest {
     }
     assertThat(count(Request.KeepAlive.class)).isEqualTo(30);
 
-    nanos.addAndGet(HOUR.multipliedBy(50).toNanos());
+    clock.skip(HOUR.multipliedBy(50));
     assertThat(ticket(sessions).join().session()).isNotSameAs(lost.session());
     log.clear();
     sessions.tick();
@@ -207,7 +208,7 @@ class WriteSessionsTest {
   }
 
   private void pass(WriteSessions sessions, Duration time) {
-    nanos.addAndGet(time.toNanos());
+    clock.skip(time);
     sessions.tick();
   }
 
