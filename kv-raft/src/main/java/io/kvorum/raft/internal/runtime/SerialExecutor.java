@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.internal.call.Blocking;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * reported.
  *
  * <p>Invariants: (1) a step sees all that earlier steps did, and never runs inside another; (2) no
- * thread waits for the owner; (3) the owner is never a virtual or an unfit thread; (4) an owner
+ * thread of the node waits for the owner; (3) the owner is never a virtual or an unfit thread; (4) an owner
  * leaves after a bounded number of steps, and a thread of the node takes over.
  */
 public final class SerialExecutor implements Executor {
@@ -62,6 +67,25 @@ public final class SerialExecutor implements Executor {
   public void together(Runnable adding) {
     if (!own(adding, MOST_STEPS)) {
       adding.run();
+    }
+  }
+
+  /**
+   * Blocks until the steps that have arrived have run and their owner has left, for at most so long.
+   * Only for the thread of a caller. An interrupt ends the wait, and stays set.
+   */
+  public void awaitSteps(long nanos) {
+    if ((owner.get() == null && steps.isEmpty()) || isOwn()) {
+      return;
+    }
+    CompletableFuture<Boolean> left = new CompletableFuture<>();
+    execute(() -> afterwards(() -> left.complete(true)));
+    try {
+      var _ = Blocking.get(left, nanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      // the caller goes on with what the earlier steps have done
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,28 @@ final class SerialExecutorTest {
       throw new IllegalStateException("of a step");
     });
     assertThat(seen).containsExactly("first", "second", false);
+  }
+
+  @Test
+  void aCallerWaitsForEarlierStepsButNotForEver() throws InterruptedException {
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+    Thread owner =
+        Thread.ofPlatform()
+            .start(() -> serial.execute(() -> seen.add(begun.complete(true) && mayEnd.join())));
+    var _ = begun.join();
+
+    serial.awaitSteps(1_000_000);
+    Thread.currentThread().interrupt();
+    serial.awaitSteps(Long.MAX_VALUE);
+    assertThat(Thread.interrupted()).isTrue();
+
+    Thread caller = Thread.ofPlatform().start(() -> serial.awaitSteps(Long.MAX_VALUE));
+    assertThat(caller.join(Duration.ofMillis(100))).isFalse();
+    mayEnd.complete(true);
+    caller.join();
+    assertThat(seen).containsExactly(true);
+    owner.join();
   }
 
   @Test

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * The writes of one group that a process knows to be on their way, in the probable order of the
  * log. It is kept only while that pays, see {@link Upkeep}. It only predicts; no result depends on
  * it. Only the owner of the pipeline changes it. Other threads leave their news in the pipeline's
- * queue and read what was published last, so none of them waits.
+ * queue and read what was published last.
  *
  * <p>Invariants: (1) a view holds all writes of a request or none, and never changes; (2) it holds
  * no request that is predicted to fail; (3) at a replica it is empty while a write that it lacks
@@ -76,6 +76,7 @@ public final class Tail {
   /** The views of one generation keep at most twice {@link #MAX_BYTES}. */
   static final int MAX_GENERATIONS = 4;
 
+  private static final long MAX_WAIT_NANOS = 20_000_000;
   private static final long APPENDED = Long.MAX_VALUE - (1L << 61);
   private static final long SENT = Long.MAX_VALUE - (1L << 60);
   private static final long END = Long.MAX_VALUE;
@@ -222,8 +223,14 @@ public final class Tail {
 
   // ---- questions, of any thread --------------------------------------------------------------
 
-  /** The writes that a run at this snapshot is to see. The run must release them. */
+  /**
+   * The writes that a run at this snapshot is to see; it must release them. The run's thread first
+   * waits for the requests in the pipeline's queue, each of which would defeat it unseen.
+   */
   public TailView viewAt(long readTs) {
+    if (isKept) {
+      pipeline.awaitSteps(MAX_WAIT_NANOS);
+    }
     Published now = current();
     long missed = missedTs.get();
     if (now.writes == null
