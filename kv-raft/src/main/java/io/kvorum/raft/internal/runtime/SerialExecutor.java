@@ -4,9 +4,6 @@ package io.kvorum.raft.internal.runtime;
 import io.kvorum.api.internal.call.Blocking;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * reported.
  *
  * <p>Invariants: (1) a step sees all that earlier steps did, and never runs inside another; (2) no
- * thread of the node waits for the owner; (3) the owner is never a virtual or an unfit thread; (4) an owner
- * leaves after a bounded number of steps, and a thread of the node takes over.
+ * thread of the node waits for the owner; (3) the owner is never a virtual or an unfit thread; (4)
+ * an owner leaves after a bounded number of steps, and a thread of the node takes over.
  */
 public final class SerialExecutor implements Executor {
 
@@ -71,8 +68,8 @@ public final class SerialExecutor implements Executor {
   }
 
   /**
-   * Blocks until the steps that have arrived have run and their owner has left, for at most so long.
-   * Only for the thread of a caller. An interrupt ends the wait, and stays set.
+   * Blocks until the steps that have arrived have run and their owner has left, for at most so
+   * long. Only for the thread of a caller. An interrupt ends the wait, and stays set.
    */
   public void awaitSteps(long nanos) {
     if ((owner.get() == null && steps.isEmpty()) || isOwn()) {
@@ -81,11 +78,9 @@ public final class SerialExecutor implements Executor {
     CompletableFuture<Boolean> left = new CompletableFuture<>();
     execute(() -> afterwards(() -> left.complete(true)));
     try {
-      var _ = Blocking.get(left, nanos, TimeUnit.NANOSECONDS);
+      boolean _ = Blocking.isDoneWithin(left, nanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      // the caller goes on with what the earlier steps have done
     }
   }
 

@@ -45,18 +45,17 @@ final class Claims {
   // guarded by lock; by their numbers, the earliest first
   private final Map<Long, Claim> claims = new LinkedHashMap<>();
 
-  private static final class Claim {
+  private final class Claim {
     final PeerRequest.Turn request;
-    final long arrived;
+    final long arrived = scheduler.nanos();
     final CompletableFuture<PeerAnswer> grant = new CompletableFuture<>();
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     boolean isGranted;
     long grantedAt;
     @Nullable Future<?> lapse;
 
-    Claim(PeerRequest.Turn request, long arrived) {
+    Claim(PeerRequest.Turn request) {
       this.request = request;
-      this.arrived = arrived;
     }
   }
 
@@ -83,7 +82,10 @@ final class Claims {
     if (request.step() == PeerRequest.Turn.Step.TAKE && request.number() == NO_CLAIM) {
       return endOfAllOn(request.keys()).thenApply(ended -> new PeerAnswer.Done());
     } else if (request.step() == PeerRequest.Turn.Step.TAKE) {
-      Claim claim = add(request);
+      Claim claim;
+      try (var _ = lock.hold()) {
+        claim = claims.computeIfAbsent(request.number(), _ -> new Claim(request));
+      }
       Runnable disown = asker.own(() -> end(request.number()));
       var _ = claim.ended.thenRun(disown);
       grantDue();
@@ -103,12 +105,6 @@ final class Claims {
               .filter(claim -> !Collections.disjoint(claim.request.keys(), keys))
               .map(claim -> claim.ended)
               .toArray(CompletableFuture<?>[]::new));
-    }
-  }
-
-  private Claim add(PeerRequest.Turn request) {
-    try (var _ = lock.hold()) {
-      return claims.computeIfAbsent(request.number(), n -> new Claim(request, scheduler.nanos()));
     }
   }
 

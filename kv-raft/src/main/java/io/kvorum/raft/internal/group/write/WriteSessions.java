@@ -18,15 +18,10 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /*
  * Implementation notes. A node has one session for new writes. The session is opened by the first
@@ -52,7 +47,6 @@ public final class WriteSessions {
 
   static final int RETIRED = 16;
 
-  private static final Logger LOG = LoggerFactory.getLogger(WriteSessions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SOON = Duration.ofSeconds(1);
 
@@ -92,7 +86,9 @@ public final class WriteSessions {
     try (var _ = lock.hold()) {
       ticket = closed == null ? take(scheduler.nanos(), ends) : null;
     }
-    ends.forEach(this::end);
+    if (!ends.isEmpty()) {
+      var _ = end(ends, TIMEOUT);
+    }
     return ticket;
   }
 
@@ -191,7 +187,7 @@ public final class WriteSessions {
       keep.removeIf(one -> one.nanosSinceSign(now) < timeToLive.toNanos() / 3);
       collectEnds(ends);
     }
-    ends.forEach(this::end);
+    var _ = end(ends, TIMEOUT);
     keep.forEach(this::keepAlive);
     tickLater();
   }
@@ -222,8 +218,11 @@ public final class WriteSessions {
   }
 
   /* A session that is not ended this way expires. */
-  private void end(ClientSession session) {
-    var _ = submit(new Request.CloseSession(session.id()), TIMEOUT);
+  private CompletableFuture<?> end(List<ClientSession> sessions, Duration timeout) {
+    return CompletableFuture.allOf(
+        sessions.stream()
+            .map(session -> submit(new Request.CloseSession(session.id()), timeout))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /**
@@ -244,16 +243,10 @@ public final class WriteSessions {
       retired.stream().filter(ClientSession::isSettled).forEach(ends::add);
       retired.clear();
     }
-    CompletableFuture<?>[] all =
-        ends.stream()
-            .map(session -> submit(new Request.CloseSession(session.id()), maxWait))
-            .toArray(CompletableFuture<?>[]::new);
     try {
-      Blocking.get(CompletableFuture.allOf(all), maxWait.toNanos(), TimeUnit.NANOSECONDS);
+      boolean _ = Blocking.isDoneWithin(end(ends, maxWait), maxWait.toNanos());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("could not close a write session; it will expire on its own", e);
     }
   }
 

@@ -34,16 +34,6 @@
  * ends, at its deadline, with OutcomeUnknownException. A number whose write ended in doubt is never
  * acknowledged to the state machine, so that its outcome can be asked for.
  *
- * <p><b>When commands gather.</b> While two messages to the leader are unanswered, new commands
- * gather for up to a millisecond and share the next one ({@code Forwarder}). When eight or more
- * callers were answered together, their next commands gather in the same way, until all those
- * callers have written again. On the leader, {@code Pacing} decides how many entries are in flight,
- * and how many read rounds.
- *
- * <p>The outcomes of a shared entry go back by position. A command from another process shares an
- * entry only if it is exactly one self-contained request. Any other command gets an entry of its
- * own.
- *
  * <p>The numbers of a session, which the manual calls an outcome record, run at most 8,192 ahead of
  * the acknowledged ones. When they are used up, for example after one write in doubt, the node
  * opens another session. It keeps up to 16 old ones with open outcomes, which is more than 100,000
