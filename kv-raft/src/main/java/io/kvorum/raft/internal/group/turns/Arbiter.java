@@ -124,9 +124,7 @@ public final class Arbiter {
   void release(long since) {
     ByteString abort = Commands.of(new Request.Abort(Priority.reservationOf(since)));
     Duration life = Duration.ofMillis(InterpreterLimits.MAX_RESERVATION_MILLIS);
-    CompletableFuture<?> _ =
-        CompletableFuture.completedFuture(abort)
-            .thenCompose(same -> urgently.apply(same, scheduler.deadline(life)));
+    var _ = urgently.apply(abort, scheduler.deadline(life));
   }
 
   /** Answers another node or a client, whose claims end with it. */

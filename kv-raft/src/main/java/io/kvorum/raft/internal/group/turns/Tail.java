@@ -28,8 +28,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.ratis.thirdparty.com.google.common.collect.HashMultiset;
-import org.apache.ratis.thirdparty.com.google.common.collect.Multiset;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -113,10 +111,11 @@ public final class Tail {
   private volatile boolean hasFinished; // perhaps, and their waiters are not told
 
   private final ShortLock lock = new ShortLock();
-  private final Multiset<Long> viewed = HashMultiset.create(); // generations; guarded by lock
+  private final Map<Long, Integer> viewed = new HashMap<>(); // by generation; guarded by lock
 
   // written by the owner
   private volatile boolean isKept;
+  private volatile int pending;
   private volatile long outdatedFrom = END; // the place from which predictions are out of date
   private volatile Published published = new Published(null, 0, 0, END, 0);
 
@@ -190,9 +189,13 @@ public final class Tail {
     }
   }
 
-  /** Whether requests are judged at all. */
-  public boolean isKept() {
+  boolean isKept() {
     return isKept;
+  }
+
+  /** Whether a pass over the pending requests takes a while. */
+  public boolean isLong() {
+    return pending > MAX_PASSED;
   }
 
   /** Forgets all requests. A new leader may have truncated the log. */
@@ -242,10 +245,10 @@ public final class Tail {
     }
     long generation = now.generation;
     try (var _ = lock.hold()) {
-      if (!viewed.contains(generation) && viewed.elementSet().size() >= MAX_GENERATIONS) {
+      if (!viewed.containsKey(generation) && viewed.size() >= MAX_GENERATIONS) {
         return TailView.EMPTY;
       }
-      viewed.add(generation);
+      viewed.merge(generation, 1, Integer::sum);
     }
     // Without a replica, only the requests of one snapshot are known to fit together.
     return new TailView(now.writes, readTs, END, !hasReplica, () -> release(generation));
@@ -253,7 +256,7 @@ public final class Tail {
 
   private void release(long generation) {
     try (var _ = lock.hold()) {
-      viewed.remove(generation);
+      viewed.computeIfPresent(generation, (_, views) -> views == 1 ? null : views - 1);
     }
   }
 
@@ -300,6 +303,7 @@ public final class Tail {
       }
       outdatedFrom = END;
     }
+    pending = open.size();
     published = new Published(writes, evictedTs, resolvedTs, oldestStartTs, addedBytes / MAX_BYTES);
   }
 

@@ -345,10 +345,8 @@ public final class Turns {
       long age = first.deadline.timeoutNanos() - first.deadline.remainingNanos();
       effects.add(() -> {
         granter = leader.get();
-        CompletableFuture<?> _ =
-            granter
-                .apply(new PeerRequest.Turn(Step.TAKE, number, keys, process.getAsLong(), age))
-                .whenComplete((answer, error) -> change(this::granted));
+        var take = new PeerRequest.Turn(Step.TAKE, number, keys, process.getAsLong(), age);
+        var _ = granter.apply(take).whenComplete((_, _) -> change(this::granted));
       });
     }
 

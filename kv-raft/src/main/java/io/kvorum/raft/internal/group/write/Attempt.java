@@ -154,14 +154,11 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   @Override
   public void refused(@Nullable Throwable why) {
-    String text = String.valueOf(why);
-    if (why instanceof OverloadedException overloaded) {
-      write.refused(this, overloaded, String.valueOf(why.getMessage()));
-    } else if (why instanceof RaftGroup.CommandRefusedException && why.getCause() != null) {
-      write.refused(this, refusal(why.getCause()), text);
-    } else {
-      write.refused(this, null, text);
+    RuntimeException refusal = why instanceof OverloadedException overloaded ? overloaded : null;
+    if (why instanceof RaftGroup.CommandRefusedException && why.getCause() != null) {
+      refusal = refusal(why.getCause());
     }
+    write.refused(this, refusal, String.valueOf(why));
   }
 
   private static RuntimeException refusal(Throwable cause) {

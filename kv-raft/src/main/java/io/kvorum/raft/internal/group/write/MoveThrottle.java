@@ -135,12 +135,10 @@ public final class MoveThrottle {
 
   private long movingBytes(List<Value> values) {
     KeyRange keys = moving;
-    return keys == null
-        ? 0
-        : values.stream()
-            .filter(value -> value.key() == null || keys.contains(value.key()))
-            .mapToLong(Value::bytes)
-            .sum();
+    return values.stream()
+        .filter(value -> keys != null && (value.key() == null || keys.contains(value.key())))
+        .mapToLong(Value::bytes)
+        .sum();
   }
 
   private static List<Value> valuesOf(CommandPart command) {

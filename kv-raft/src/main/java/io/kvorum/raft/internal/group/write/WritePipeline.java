@@ -149,9 +149,9 @@ public final class WritePipeline {
     return (command, deadline) -> submit(kind, command, deadline);
   }
 
-  /* While there is a tail the owner predicts, so neither the apply nor a timer becomes the owner. */
+  /* Predictions on a short tail cost the apply or a timer less than a change of threads. */
   private boolean wouldHoldUpTheNode() {
-    return arbiter.tail().isKept() && CriticalPath.isOn();
+    return arbiter.tail().isLong() && CriticalPath.isOn();
   }
 
   // ---- 3: a place in flight ------------------------------------------------------------------

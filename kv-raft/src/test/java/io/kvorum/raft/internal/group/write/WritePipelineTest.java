@@ -121,12 +121,16 @@ final class WritePipelineTest {
   }
 
   @Test
-  void theApplyAndTheTimersLeavePredictionsToAnotherThread() {
-    WritePipeline roomy = withFreeBytes(1L << 40);
-    assertThat(ownerForTheCriticalPath(roomy)).isSameAs(Thread.currentThread());
-
+  void theApplyAndTheTimersLeaveALongTailToAnotherThread() {
+    leads = true;
+    WritePipeline roomy = pipeline(1L << 40, new WriteBudget(100, 1 << 20), 1_000);
     Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
     roomy.arbiter().tail().carriedOut(1, List.of(transaction("aa")), List.of(conflict));
+    IntStream.range('A', 'A' + 32).forEach(key -> run(roomy, Character.toString(key).repeat(2)));
+    apply(0); // opens the session
+    assertThat(ownerForTheCriticalPath(roomy)).isSameAs(Thread.currentThread());
+
+    run(roomy, "zz");
 
     assertThat(ownerForTheCriticalPath(roomy)).isNotSameAs(Thread.currentThread());
   }
