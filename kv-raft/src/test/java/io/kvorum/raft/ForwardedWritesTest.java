@@ -14,9 +14,9 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.FaultyRoute.Fault;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -78,7 +78,7 @@ final class ForwardedWritesTest {
     List<PeerAnswer> answers = ask(List.of(put(1), put(2), put(3)));
 
     assertThat(reply(answers.get(1)).outcomes()).containsExactly(committed(node, 2));
-    assertThat(((PeerAnswer.Refused) answers.get(2)).refusal()).isEqualTo(Refusal.OVERLOADED);
+    assertThat(((PeerAnswer.Refused) answers.get(2)).type()).isEqualTo(StatusProto.Type.OVERLOADED);
     assertThat(node.kv().get(key(3))).isNull();
   }
 
@@ -88,7 +88,7 @@ final class ForwardedWritesTest {
 
     PeerAnswer answer = answer(Collections.nCopies(PeerRequest.SubmitAll.MOST + 1, put(1)));
 
-    assertThat(((PeerAnswer.Refused) answer).refusal()).isEqualTo(Refusal.INVALID);
+    assertThat(((PeerAnswer.Refused) answer).type()).isEqualTo(StatusProto.Type.INVALID_ARGUMENT);
     assertThat(node.kv().get(key(1))).isNull();
   }
 

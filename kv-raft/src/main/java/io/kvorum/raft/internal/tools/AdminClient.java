@@ -26,10 +26,10 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.PlacementChangeProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SizeProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.SizesProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Protos;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import io.kvorum.raft.internal.net.rpc.Keepalive;
@@ -604,7 +604,7 @@ public final class AdminClient implements AutoCloseable {
   }
 
   private static PeerAnswer unavailable(String why) {
-    return new PeerAnswer.Refused(Refusal.UNAVAILABLE, why);
+    return new PeerAnswer.Refused(StatusProto.Type.UNAVAILABLE, why);
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Status;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.net.rpc.Peers;
@@ -53,7 +52,8 @@ public enum CallEffect {
   private static RuntimeException refusal(String address, PeerAnswer.Refused refused) {
     StatusProto status = refused.status();
     String why = address + ": " + refused.why();
-    return refused.refusal() == Refusal.NOT_LEADER
+    return refused.type() == StatusProto.Type.NOT_LEADER
+            || refused.type() == StatusProto.Type.NOT_CONFIRMED
         ? new UnavailableException(why, null)
         : Status.exception(status.toBuilder().setMessage(why).build());
   }

@@ -39,11 +39,11 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.HoldProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto.Scope;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.net.protocol.Protos;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.protocol.Status;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
@@ -353,7 +353,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             List<PeerAnswer.Refused> refusals =
                 error != null ? List.of() : refusalsOfReplica(commands, answer);
             if (error != null
-                || refusals.stream().anyMatch(no -> no.refusal() != Refusal.UNAVAILABLE)) {
+                || refusals.stream().anyMatch(no -> no.type() != StatusProto.Type.UNAVAILABLE)) {
               leaderCache.doubt(peer);
             } else if (!refusals.isEmpty()) {
               leaderCache.refusedBy(peer);

@@ -2,9 +2,9 @@
 package io.kvorum.raft.internal.group.member;
 
 import io.kvorum.raft.internal.group.clock.GroupClock;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.HostNames;
 import java.util.Map;
 import java.util.Optional;
@@ -65,7 +65,7 @@ public final class Handshake {
     Set<String> own = addresses.keySet();
     if (areStrangers(own, greeting.members()) && !learners.get().containsKey(greeting.asker())) {
       return new PeerAnswer.Refused(
-          Refusal.UNAVAILABLE,
+          StatusProto.Type.UNAVAILABLE,
           "the replica at this address belongs to the group of "
               + String.join(", ", new TreeSet<>(own))
               + ", not to that of "
@@ -159,7 +159,7 @@ public final class Handshake {
     return tellsTermTo(asker)
         ? new PeerAnswer.Term(term(), promiseMillis)
         : new PeerAnswer.Refused(
-            Refusal.NOT_LEADER,
+            StatusProto.Type.NOT_LEADER,
             "this replica cannot confirm a leader until it has completed the"
                 + " handshake with its group");
   }

@@ -212,14 +212,16 @@ final class Attempt implements ProposalBatcher.Proposal {
 
   private void refusedByLeader(PeerAnswer.Refused refused) {
     String why = leader + ": " + refused.why();
-    switch (refused.refusal()) {
-      case NOT_LEADER, UNAVAILABLE, STOPPED -> write.refused(this, null, why);
+    switch (refused.type()) {
+      case NOT_LEADER, NOT_CONFIRMED, UNAVAILABLE, LOCK_BUSY, STORE_FAILED, STORE_CORRUPT ->
+          write.refused(this, null, why);
       case OVERLOADED ->
           write.refused(this, new OverloadedException(why, Duration.ofMillis(10)), why);
       case DISK_FULL ->
           write.refused(this, new DiskFullException(why, Duration.ofMillis(500)), why);
-      case INVALID -> write.refused(this, new InvalidArgumentException(refused.why()), why);
-      case OUTCOME_UNKNOWN -> write.lost(this, why, null);
+      case INVALID_ARGUMENT ->
+          write.refused(this, new InvalidArgumentException(refused.why()), why);
+      default -> write.lost(this, why, null); // nothing is known after an unexpected failure
     }
   }
 }

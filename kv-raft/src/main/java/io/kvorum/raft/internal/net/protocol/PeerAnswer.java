@@ -78,11 +78,14 @@ public sealed interface PeerAnswer {
 
     /** Stands for an answer in another version of the protocol. */
     public static final Refused OTHER_PROTOCOL =
-        new Refused(Refusal.INVALID, "it speaks another version of the protocol");
+        new Refused(StatusProto.Type.INVALID_ARGUMENT, "it speaks another version of the protocol");
 
-    /** A refusal with the usual exception of this kind. */
-    public Refused(Refusal refusal, String why) {
-      this(Status.of(refusal, why));
+    /**
+     * A refusal whose exception has only a message. {@code NOT_LEADER}, {@code UNAVAILABLE} and
+     * {@code INVALID_ARGUMENT} promise that nothing was done, and the first two invite a retry.
+     */
+    public Refused(StatusProto.Type type, String why) {
+      this(StatusProto.newBuilder().setType(type).setMessage(why).build());
     }
 
     /** A refusal because of this exception. */
@@ -91,8 +94,9 @@ public sealed interface PeerAnswer {
     }
 
     /** A refusal of the sender's certificate. */
-    public static Refused accessDenied(Refusal refusal, String why) {
-      return new Refused(Status.of(refusal, why).toBuilder().setAccessDenied(true).build());
+    public static Refused accessDenied(StatusProto.Type type, String why) {
+      return new Refused(
+          StatusProto.newBuilder().setType(type).setMessage(why).setAccessDenied(true).build());
     }
 
     /** Whether the sender's certificate was refused. */
@@ -100,9 +104,9 @@ public sealed interface PeerAnswer {
       return status.getAccessDenied();
     }
 
-    /** What the asker may conclude. */
-    public Refusal refusal() {
-      return Status.refusal(status);
+    /** The type of the exception. */
+    public StatusProto.Type type() {
+      return status.getType();
     }
 
     /** The reason, for people. */
@@ -117,7 +121,7 @@ public sealed interface PeerAnswer {
 
     @Override
     public String toString() {
-      return "Refused[refusal=" + refusal() + ", why=" + why() + "]";
+      return "Refused[type=" + type() + ", why=" + why() + "]";
     }
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.net.protocol;
 
 import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer.Refused;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.Objects;
@@ -67,7 +68,7 @@ public final class Response<A extends PeerAnswer> {
 
   /** Whether the peer has refused the request as invalid. */
   public boolean isInvalid() {
-    return refusal != null && refusal.refusal() == Refusal.INVALID;
+    return refusal != null && refusal.type() == StatusProto.Type.INVALID_ARGUMENT;
   }
 
   /** The refusal as an exception, or the failure. Only without an answer. */

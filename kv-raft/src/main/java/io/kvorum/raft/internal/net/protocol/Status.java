@@ -40,8 +40,6 @@ import org.jspecify.annotations.Nullable;
 public final class Status {
 
   private static final int MAX_CAUSES = 4;
-  private static final Duration AFTER_OVERLOAD = Duration.ofMillis(10);
-  private static final Duration AFTER_FULL_DISK = Duration.ofMillis(500);
 
   private static final Map<Class<?>, StatusProto.Type> TYPES =
       Map.ofEntries(
@@ -121,36 +119,6 @@ public final class Status {
       }
     }
     return null;
-  }
-
-  /** The status of the usual exception of a refusal. */
-  static StatusProto of(Refusal refusal, String why) {
-    StatusProto.Builder status = StatusProto.newBuilder().setMessage(why);
-    return (switch (refusal) {
-          case NOT_LEADER -> status.setType(StatusProto.Type.NOT_LEADER);
-          case OVERLOADED ->
-              status.setType(StatusProto.Type.OVERLOADED).setNumber(AFTER_OVERLOAD.toNanos());
-          case UNAVAILABLE -> status.setType(StatusProto.Type.UNAVAILABLE);
-          case OUTCOME_UNKNOWN -> status.setType(StatusProto.Type.OUTCOME_UNKNOWN);
-          case INVALID -> status.setType(StatusProto.Type.INVALID_ARGUMENT);
-          case STOPPED -> status.setType(StatusProto.Type.STORE_FAILED);
-          case DISK_FULL ->
-              status.setType(StatusProto.Type.DISK_FULL).setNumber(AFTER_FULL_DISK.toNanos());
-        })
-        .build();
-  }
-
-  /** Nothing can be promised about an unexpected failure. */
-  static Refusal refusal(StatusProto status) {
-    return switch (status.getType()) {
-      case NOT_LEADER, NOT_CONFIRMED -> Refusal.NOT_LEADER;
-      case OVERLOADED -> Refusal.OVERLOADED;
-      case DISK_FULL -> Refusal.DISK_FULL;
-      case UNAVAILABLE, LOCK_BUSY -> Refusal.UNAVAILABLE;
-      case INVALID_ARGUMENT -> Refusal.INVALID;
-      case STORE_FAILED, STORE_CORRUPT -> Refusal.STOPPED;
-      default -> Refusal.OUTCOME_UNKNOWN;
-    };
   }
 
   /** The exception that a status was made of. */

@@ -301,7 +301,7 @@ public final class Wire {
 
   private static <T> T ofCode(int code, List<T> all) throws IOException {
     if (code < 0 || code >= all.size()) {
-      throw new IOException("malformed message: unknown code " + code + " about a read lease");
+      throw new IOException("malformed message: unknown code " + code);
     }
     return all.get(code);
   }
@@ -528,7 +528,7 @@ public final class Wire {
         out.writeUInt32NoTag(payload.size());
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("internal error: could not encode the routes", e);
+      throw new UncheckedIOException("internal error: cannot write to a byte array", e);
     }
     return Protos.bytes(head).concat(payload);
   }

@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.net.rpc;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.net.protocol.Addressed;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Status;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
@@ -74,7 +74,7 @@ public final class RpcServer {
     } catch (IOException | InvalidArgumentException e) {
       String why = DiskError.reason(e);
       return CompletableFuture.completedFuture(
-          Wire.encode(new PeerAnswer.Refused(Refusal.INVALID, why)));
+          Wire.encode(new PeerAnswer.Refused(StatusProto.Type.INVALID_ARGUMENT, why)));
     }
   }
 

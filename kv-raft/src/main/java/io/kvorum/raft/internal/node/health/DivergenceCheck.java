@@ -5,9 +5,9 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.apply.RecentChecksums.Mark;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
@@ -169,7 +169,7 @@ public final class DivergenceCheck {
     UUID id = history.get();
     if (id == null) {
       return new PeerAnswer.Refused(
-          Refusal.UNAVAILABLE,
+          StatusProto.Type.UNAVAILABLE,
           "this replica has not been initialized with its group's history yet");
     }
     List<Mark> marks = new ArrayList<>(checksums.upTo(request.upTo()));

@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.node.membership;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.group.member.Handshake;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.node.resources.GroupHandle;
@@ -59,7 +59,7 @@ public record IdCheck(NodeContext context, GroupHandle handle, Handshake handsha
 
   private static PeerAnswer refusal(PeerRequest.HandshakeRequest greeting, String old) {
     return new PeerAnswer.Refused(
-        Refusal.UNAVAILABLE,
+        StatusProto.Type.UNAVAILABLE,
         "another replica with the id "
             + greeting.asker()
             + " runs at "

@@ -12,9 +12,9 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -149,11 +149,12 @@ final class ClosedTimestamps {
     Ceiling ceiling = StateReads.ceiling(state.store());
     if (!isQuiet || applied.position().index() < lastIndex) {
       return new PeerAnswer.Refused(
-          Refusal.UNAVAILABLE,
+          StatusProto.Type.UNAVAILABLE,
           "cannot choose a read timestamp while log entries are still being committed; try again");
     } else if (ceiling.term() != term || !server.isElected() || server.term() != term) {
       return new PeerAnswer.Refused(
-          Refusal.UNAVAILABLE, "the leader has not reserved a range of timestamps yet; try again");
+          StatusProto.Type.UNAVAILABLE,
+          "the leader has not reserved a range of timestamps yet; try again");
     }
     long expiry = state.store().nextGarbageTs(applied.timestamp()).orElse(Long.MAX_VALUE);
     return new PeerAnswer.Closed(

@@ -14,9 +14,9 @@ import io.kvorum.raft.internal.group.health.Observation;
 import io.kvorum.raft.internal.group.read.AppliedWaiters;
 import io.kvorum.raft.internal.group.read.Timeline;
 import io.kvorum.raft.internal.group.turns.Tail;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.service.Caller;
 import io.kvorum.raft.internal.node.service.Dispatcher;
 import io.kvorum.raft.internal.runtime.LeaderSignal;
@@ -245,7 +245,7 @@ public final class ReplicaEvents implements ReplicaListener {
     Dispatcher connected = service;
     if (connected == null) {
       return CompletableFuture.completedFuture(
-          new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting"));
+          new PeerAnswer.Refused(StatusProto.Type.NOT_LEADER, "this replica is starting"));
     }
     return connected.answer(request, caller);
   }

@@ -13,9 +13,9 @@ import io.kvorum.raft.internal.group.raft.GroupMembers;
 import io.kvorum.raft.internal.group.raft.MemberView;
 import io.kvorum.raft.internal.group.raft.RaftGroup;
 import io.kvorum.raft.internal.net.protocol.Addressed;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.Network;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.node.service.Caller;
@@ -160,7 +160,8 @@ public final class RaftPort {
     HostedGroup group = groups.get(addressed.group() == null ? firstId : addressed.group());
     return group == null
         ? CompletableFuture.completedFuture(
-            new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this node does not host the group"))
+            new PeerAnswer.Refused(
+                StatusProto.Type.UNAVAILABLE, "this node does not host the group"))
         : group.answer(addressed.request(), caller);
   }
 

@@ -7,9 +7,9 @@ import io.kvorum.raft.internal.group.Origin;
 import io.kvorum.raft.internal.group.member.Identities;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.net.tls.Right;
@@ -132,7 +132,8 @@ public final class Dispatcher {
           request instanceof PeerRequest.Submit submit && (submit.mayForward() || isClient);
       return CompletableFuture.completedFuture(
           PeerAnswer.Refused.accessDenied(
-              isFinal ? Refusal.INVALID : Refusal.UNAVAILABLE, denial.get()));
+              isFinal ? StatusProto.Type.INVALID_ARGUMENT : StatusProto.Type.UNAVAILABLE,
+              denial.get()));
     }
     var handler = handlers.get(request.getClass());
     if (handler == null) {
@@ -169,7 +170,8 @@ public final class Dispatcher {
       if (size > 0 && bytes > 0 && bytes + size > REPLY_BYTES) {
         each.add(
             new PeerAnswer.Refused(
-                Refusal.OUTCOME_UNKNOWN, "the write's outcome was too large for the response"));
+                StatusProto.Type.OUTCOME_UNKNOWN,
+                "the write's outcome was too large for the response"));
       } else {
         each.add(answer);
         bytes += size;

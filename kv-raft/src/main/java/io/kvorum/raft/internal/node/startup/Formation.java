@@ -5,9 +5,9 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.call.Backoff;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Response;
 import io.kvorum.raft.internal.net.rpc.MemberLookup;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
@@ -343,7 +343,8 @@ final class Formation {
   private PeerAnswer nodeStatus() {
     String known = veto;
     if (known != null) {
-      return new PeerAnswer.Refused(Refusal.NOT_LEADER, "it is waiting for its cluster: " + known);
+      return new PeerAnswer.Refused(
+          StatusProto.Type.NOT_LEADER, "it is waiting for its cluster: " + known);
     }
     String why = "the replica is starting"; // for a group that asks for its member's status
     return new PeerAnswer.NodeStatus(

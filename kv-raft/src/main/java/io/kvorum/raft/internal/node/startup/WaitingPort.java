@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.node.startup;
 
 import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.net.tls.Right;
 import io.kvorum.raft.internal.node.resources.Bootstrap;
@@ -64,7 +64,7 @@ final class WaitingPort {
   /** The refusal of a node that has no group yet. */
   static PeerAnswer starting(String obstacle) {
     return new PeerAnswer.Refused(
-        Refusal.NOT_LEADER,
+        StatusProto.Type.NOT_LEADER,
         "this replica is starting"
             + (obstacle.isEmpty() ? "" : ", and is waiting for its cluster: " + obstacle));
   }
@@ -103,7 +103,8 @@ final class WaitingPort {
         && !sender.may(Right.JOIN)
         && !sender.isAt(settings.self().address())) {
       return PeerAnswer.Refused.accessDenied(
-          Refusal.INVALID, sender + " may not found a cluster: that needs allowAdmin or allowJoin");
+          StatusProto.Type.INVALID_ARGUMENT,
+          sender + " may not found a cluster: that needs allowAdmin or allowJoin");
     }
     settings.node().startup().founding().request();
     return new PeerAnswer.Result(ResultProto.getDefaultInstance());

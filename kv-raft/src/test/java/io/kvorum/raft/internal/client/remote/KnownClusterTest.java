@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
@@ -48,9 +48,10 @@ final class KnownClusterTest {
   @Test
   void aDenialHasItsType() {
     assertThatThrownBy(
-            () -> check(PeerAnswer.Refused.accessDenied(Refusal.UNAVAILABLE, "any words")))
+            () -> check(PeerAnswer.Refused.accessDenied(StatusProto.Type.UNAVAILABLE, "any words")))
         .hasCauseInstanceOf(NeverSentException.AccessDenied.class);
-    assertThatThrownBy(() -> check(new PeerAnswer.Refused(Refusal.UNAVAILABLE, "it is starting")))
+    assertThatThrownBy(
+            () -> check(new PeerAnswer.Refused(StatusProto.Type.UNAVAILABLE, "it is starting")))
         .hasCauseInstanceOf(UnavailableException.class);
   }
 

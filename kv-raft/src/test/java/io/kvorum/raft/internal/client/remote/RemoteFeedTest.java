@@ -14,9 +14,9 @@ import io.kvorum.raft.internal.net.protocol.Addressed;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.node.service.Caller;
 import io.kvorum.raft.internal.node.service.Callers;
@@ -58,7 +58,7 @@ final class RemoteFeedTest {
   private final RemoteFeed feed = new RemoteFeed(members);
   private Caller connection = callers.accept(PeerIdentity.TRUSTED);
   private boolean isOldMember;
-  private @Nullable Refusal refusal;
+  private StatusProto.@Nullable Type refusal;
   private int sent;
   private String lastAsked = "";
 
@@ -257,8 +257,8 @@ final class RemoteFeedTest {
 
   /** The first refusal has the search for a member pause, the second one the feed itself. */
   @ParameterizedTest
-  @EnumSource(names = {"UNAVAILABLE", "INVALID"})
-  void aNewLeaderWakesAWatchWithoutAPause(Refusal meanwhile) {
+  @EnumSource(names = {"UNAVAILABLE", "INVALID_ARGUMENT"})
+  void aNewLeaderWakesAWatchWithoutAPause(StatusProto.Type meanwhile) {
     ChangeWait wait = watches(1).get(0);
     leader = "none";
     refusal = meanwhile;

@@ -27,9 +27,9 @@ import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.internal.client.remote.CallEffect;
 import io.kvorum.raft.internal.client.remote.RemoteReplica;
 import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.Protos;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.tls.Dialling;
@@ -145,15 +145,15 @@ class RemoteClusterTest {
   @Test
   void refusalsKeepTheirTypes() {
     Map.of(
-            Refusal.OVERLOADED,
+            StatusProto.Type.OVERLOADED,
             OverloadedException.class,
-            Refusal.DISK_FULL,
+            StatusProto.Type.DISK_FULL,
             DiskFullException.class,
-            Refusal.UNAVAILABLE,
+            StatusProto.Type.UNAVAILABLE,
             UnavailableException.class,
-            Refusal.STOPPED,
+            StatusProto.Type.STORE_FAILED,
             StoreFailedException.class,
-            Refusal.OUTCOME_UNKNOWN,
+            StatusProto.Type.OUTCOME_UNKNOWN,
             OutcomeUnknownException.class)
         .forEach((refusal, type) -> {
           CompletableFuture<PeerAnswer> answer =

@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.group.clock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.internal.time.SkippedTime;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,7 +23,9 @@ final class ClockQuestionsTest {
   private final Map<String, CompletableFuture<PeerAnswer>> answers =
       Map.of(
           "n2", CompletableFuture.completedFuture(new PeerAnswer.Clock(HOUR, 2)),
-          "n3", CompletableFuture.completedFuture(new PeerAnswer.Refused(Refusal.INVALID, "?")),
+          "n3",
+              CompletableFuture.completedFuture(
+                  new PeerAnswer.Refused(StatusProto.Type.INVALID_ARGUMENT, "?")),
           "n4", CompletableFuture.failedFuture(new IOException("away")));
 
   @Test

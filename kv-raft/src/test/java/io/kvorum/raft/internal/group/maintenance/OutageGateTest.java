@@ -68,8 +68,8 @@ final class OutageGateTest {
 
   @Test
   void aLeapThatAnotherThreadHasOvertakenCutsNoRenewedLockShort() {
-    var unused = append(new MaintenanceCommand(Commands.of(raise()), LogTime.ofMillis(START)));
-    unused = append(new MaintenanceCommand(Commands.of(hold(2)), LogTime.ofMillis(START)));
+    var _ = append(new MaintenanceCommand(Commands.of(raise()), LogTime.ofMillis(START)));
+    var _ = append(new MaintenanceCommand(Commands.of(hold(2)), LogTime.ofMillis(START)));
     meanwhile =
         () -> {
           assertThat(propose(hold(60))).isCompletedExceptionally();

@@ -14,9 +14,9 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.memory.InMemoryMvccStore;
@@ -114,7 +114,7 @@ final class GroupLevelTest {
   void risesToTheFloorDespiteHoldsAndAbsentMembers() {
     holds("n2", 2, 5);
     others.put("n3", CompletableFuture.failedFuture(new IOException("away")));
-    answers("n4", PeerAnswer.Refused.accessDenied(Refusal.INVALID, "no member"));
+    answers("n4", PeerAnswer.Refused.accessDenied(StatusProto.Type.INVALID_ARGUMENT, "no member"));
     level = of(FeatureLevel.FLOOR, new GroupLevel.Limit.Hold(1));
     assertThat(level.obstacleTo(1)).containsInstanceOf(UnavailableException.class);
     level.start();

@@ -20,9 +20,9 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.group.raft.LeaderRoute;
 import io.kvorum.raft.internal.group.raft.UnreachableVoters;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.rpc.NeverSentException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
@@ -160,9 +160,9 @@ final class ForwarderTest {
             new PeerAnswer.Answers(
                 List.of(
                     applied(7),
-                    refused(Refusal.INVALID),
-                    refused(Refusal.OVERLOADED),
-                    refused(Refusal.NOT_LEADER),
+                    refused(StatusProto.Type.INVALID_ARGUMENT),
+                    refused(StatusProto.Type.OVERLOADED),
+                    refused(StatusProto.Type.NOT_LEADER),
                     applied(8))));
 
     assertThat(writes.get(0)).isCompletedWithValue(reply(7));
@@ -222,7 +222,7 @@ final class ForwarderTest {
     pipeline.scheduler().leaderSignal().announce();
     clock.advance(ALARM.plusNanos(1));
     assertThat(sent).extracting(Sent::peer).containsExactly("n2", "n2", "n3", "n3", "n3");
-    last().answer().complete(refused(Refusal.OVERLOADED));
+    last().answer().complete(refused(StatusProto.Type.OVERLOADED));
     failed(waiting, OverloadedException.class);
   }
 
@@ -239,7 +239,7 @@ final class ForwarderTest {
     puts(IN_FLIGHT);
     assertThat(sizes()).containsExactly(1, 1, PeerRequest.SubmitAll.MOST);
     assertThatThrownBy(this::put).isInstanceOf(OverloadedException.class);
-    last().answer().complete(refused(Refusal.DISK_FULL));
+    last().answer().complete(refused(StatusProto.Type.DISK_FULL));
     assertThat(pipeline.inFlight().writes()).isEqualTo(IN_FLIGHT - PeerRequest.SubmitAll.MOST);
   }
 
@@ -348,7 +348,7 @@ final class ForwarderTest {
     return new PeerAnswer.Applied(Replies.encode(reply(ts)));
   }
 
-  private static PeerAnswer refused(Refusal refusal) {
+  private static PeerAnswer refused(StatusProto.Type refusal) {
     return new PeerAnswer.Refused(refusal, "no");
   }
 

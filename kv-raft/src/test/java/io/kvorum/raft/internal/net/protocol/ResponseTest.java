@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -24,13 +25,15 @@ class ResponseTest {
 
   @Test
   void aRefusalKeepsItsTypeAndIsNoFailure() {
-    Response<PeerAnswer.Index> response = of(new PeerAnswer.Refused(Refusal.INVALID, "no"));
+    Response<PeerAnswer.Index> response =
+        of(new PeerAnswer.Refused(StatusProto.Type.INVALID_ARGUMENT, "no"));
 
     assertThat(response.orFail().isInvalid()).isTrue();
     assertThat(response.why()).isEqualTo("no");
     assertThatThrownBy(() -> response.orThrow(PeerAnswer.Refused::exception))
         .isInstanceOf(InvalidArgumentException.class);
-    assertThat(of(new PeerAnswer.Refused(Refusal.STOPPED, "no")).isInvalid()).isFalse();
+    assertThat(of(new PeerAnswer.Refused(StatusProto.Type.STORE_FAILED, "no")).isInvalid())
+        .isFalse();
   }
 
   @Test

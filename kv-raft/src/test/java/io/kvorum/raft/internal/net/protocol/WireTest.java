@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.net.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.RequestProto;
 import io.kvorum.raft.internal.net.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -78,13 +79,13 @@ class WireTest {
           new PeerAnswer.Answers(
               List.of(
                   new PeerAnswer.Applied(ByteString.EMPTY),
-                  new PeerAnswer.Refused(Refusal.DISK_FULL, "why"))),
+                  new PeerAnswer.Refused(StatusProto.Type.DISK_FULL, "why"))),
           new PeerAnswer.Term(7, 8),
           new PeerAnswer.Index(-1, 1),
           new PeerAnswer.Index(0, 1),
           new PeerAnswer.ReadLease(PeerAnswer.ReadLease.Verdict.RECALLED, 3, 9, 2),
           new PeerAnswer.Index(7, 3),
-          new PeerAnswer.Refused(Refusal.OVERLOADED, "why"),
+          new PeerAnswer.Refused(StatusProto.Type.OVERLOADED, "why"),
           new PeerAnswer.OtherHistory(),
           new PeerAnswer.OtherNode("n2"),
           new PeerAnswer.Done(),

@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.net.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.net.protocol.Wire;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -27,7 +27,8 @@ final class OtherProtocolTest {
             .join();
     assertThat(Wire.decodeAnswer(answer))
         .isInstanceOfSatisfying(
-            PeerAnswer.Refused.class, no -> assertThat(no.refusal()).isEqualTo(Refusal.INVALID));
+            PeerAnswer.Refused.class,
+            no -> assertThat(no.type()).isEqualTo(StatusProto.Type.INVALID_ARGUMENT));
   }
 
   @Test

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.fsm.apply.RecentChecksums;
 import io.kvorum.fsm.apply.RecentChecksums.Mark;
 import io.kvorum.raft.internal.group.raft.Voters;
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import io.kvorum.raft.internal.node.resources.DivergenceNote;
 import io.kvorum.raft.internal.node.resources.ReplicaIdentity;
 import io.kvorum.raft.internal.runtime.ManualClock;
@@ -59,7 +59,7 @@ final class DivergenceCheckTest {
               case 'f' ->
                   new PeerAnswer.Checksums(
                       new UUID(2, 2), List.of(new Mark(9, 1)), RecentChecksums.ALL);
-              default -> new PeerAnswer.Refused(Refusal.INVALID, "unknown kind");
+              default -> new PeerAnswer.Refused(StatusProto.Type.INVALID_ARGUMENT, "unknown kind");
             });
   }
 

@@ -3,8 +3,8 @@ package io.kvorum.raft.internal.node.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.internal.net.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.net.protocol.PeerAnswer;
-import io.kvorum.raft.internal.net.protocol.Refusal;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
@@ -19,6 +19,7 @@ final class DispatcherTest {
     List<PeerAnswer> each = Dispatcher.inOneMessage(List.of(large, large, small)).each();
 
     assertThat(each).hasSize(3).startsWith(large).endsWith(small);
-    assertThat(((PeerAnswer.Refused) each.get(1)).refusal()).isEqualTo(Refusal.OUTCOME_UNKNOWN);
+    assertThat(((PeerAnswer.Refused) each.get(1)).type())
+        .isEqualTo(StatusProto.Type.OUTCOME_UNKNOWN);
   }
 }
