@@ -191,7 +191,7 @@ public final class KvorumDatabase implements Database {
 
   @Override
   public void enqueue(DeliveryJob job) {
-    transact(Kind.ENQUEUE, tx -> deliveries.in(tx).enqueue(job));
+    transact(Kind.ENQUEUE, tx -> Enqueueing.enqueue(deliveries.in(tx), job));
   }
 
   @Override

@@ -4,6 +4,7 @@ package io.kvorum.bench.peer.kvorum;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.bench.driver.Target;
+import io.kvorum.bench.tpcc.Enqueueing;
 import io.kvorum.records.Table;
 import io.kvorum.records.WorkQueue;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +50,8 @@ final class RecordLoads {
 
   void fillQueue(int jobs) {
     Task task = new Task(Target.JOB_PAYLOAD);
-    inCommits(jobs - tasks.statistics().depth(), (tx, any) -> tasks.in(tx).enqueue(task));
+    inCommits(
+        jobs - tasks.statistics().depth(), (tx, any) -> Enqueueing.enqueue(tasks.in(tx), task));
   }
 
   private void inCommits(long count, ObjLongConsumer<Transaction> write) {

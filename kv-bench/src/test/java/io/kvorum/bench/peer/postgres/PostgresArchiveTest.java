@@ -28,8 +28,8 @@ final class PostgresArchiveTest {
     assumeThat(Path.of("/usr/lib/postgresql")).isDirectory();
     Path servers = Files.createDirectory(folder.resolve("postgres")).resolve("servers");
     List<Integer> ports = FreePorts.choose(2);
-    try (Server unusedPrimary = Server.start(servers, place(0, ports));
-        Server unusedStandby = Server.start(servers, place(1, ports));
+    try (Server _ = Server.start(servers, place(0, ports));
+        Server _ = Server.start(servers, place(1, ports));
         PostgresArchive postgres = new PostgresArchive(Endpoint.of(servers, place(0, ports), 0));
         KvNode node = KvNode.open(folder.resolve("kvorum"))) {
       assertThat(pagesAfterEachCall(new KvorumArchive(node.kv())))

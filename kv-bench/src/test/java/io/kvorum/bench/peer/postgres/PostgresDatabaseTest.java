@@ -49,8 +49,8 @@ final class PostgresDatabaseTest {
     assumeThat(Path.of("/usr/lib/postgresql")).isDirectory();
     Path servers = Files.createDirectory(folder.resolve("postgres")).resolve("servers");
     List<Integer> ports = FreePorts.choose(2);
-    try (Server unusedPrimary = Server.start(servers, place(0, ports));
-        Server unusedStandby = Server.start(servers, place(1, ports));
+    try (Server _ = Server.start(servers, place(0, ports));
+        Server _ = Server.start(servers, place(1, ports));
         PostgresDatabase postgres = new PostgresDatabase(Endpoint.of(servers, place(0, ports), 0));
         KvNode node = KvNode.open(folder.resolve("kvorum"))) {
       Database kvorum = new KvorumDatabase(node.kv());
