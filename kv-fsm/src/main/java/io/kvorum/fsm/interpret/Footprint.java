@@ -32,8 +32,7 @@ public final class Footprint {
 
   private static final int KEY_OVERHEAD = 32;
   private static final BiConsumer<Footprint, Request> NO_KEY = (to, request) -> {};
-  private static final BiConsumer<Footprint, Request> ALL_KEYS =
-      (to, _) -> to.ranges.add(KeyRange.all());
+  private static final BiConsumer<Footprint, Request> ALL_KEYS = Footprint::addAllKeys;
 
   /** What each kind of request adds. A test fails while a kind is missing. */
   static final Map<Class<? extends Request>, BiConsumer<Footprint, Request>> KINDS =
@@ -100,6 +99,10 @@ public final class Footprint {
   private static <R extends Request> Map.Entry<Class<R>, BiConsumer<Footprint, Request>> kind(
       Class<R> kind, BiConsumer<Footprint, ? super R> adds) {
     return Map.entry(kind, (to, request) -> adds.accept(to, kind.cast(request)));
+  }
+
+  private void addAllKeys(Request unused) {
+    ranges.add(KeyRange.all());
   }
 
   private void add(Request request) {
