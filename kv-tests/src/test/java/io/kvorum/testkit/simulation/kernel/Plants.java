@@ -118,17 +118,7 @@ public final class Plants {
   /** Compiles the edited sources into a folder. Called before the JVM that loads them starts. */
   public static synchronized void compileEdits(List<String> plants, Path classes, String classPath)
       throws IOException {
-    Map<String, String> sources = new TreeMap<>();
-    for (String plant : plants) {
-      List<String> lines = lines(plant);
-      for (int i = 0; i < lines.size(); i++) {
-        if (lines.get(i).startsWith("edit ")) {
-          String type = ProductMethod.findClass(lines.get(i).substring("edit ".length()));
-          String source = sources.containsKey(type) ? sources.get(type) : sourceOf(type);
-          sources.put(type, edit(source, lines.subList(i + 1, lines.size())));
-        }
-      }
-    }
+    Map<String, String> sources = editedSources(plants);
     if (sources.isEmpty()) {
       return;
     }
@@ -144,6 +134,22 @@ public final class Plants {
     if (ToolProvider.getSystemJavaCompiler().run(null, errors, errors, all) != 0) {
       throw new IllegalArgumentException(plants + " does not compile:\n" + errors.toString(UTF_8));
     }
+  }
+
+  /** By the names of their classes. Throws if an edit no longer fits. */
+  static Map<String, String> editedSources(List<String> plants) throws IOException {
+    Map<String, String> sources = new TreeMap<>();
+    for (String plant : plants) {
+      List<String> lines = lines(plant);
+      for (int i = 0; i < lines.size(); i++) {
+        if (lines.get(i).startsWith("edit ")) {
+          String type = ProductMethod.findClass(lines.get(i).substring("edit ".length()));
+          String source = sources.containsKey(type) ? sources.get(type) : sourceOf(type);
+          sources.put(type, edit(source, lines.subList(i + 1, lines.size())));
+        }
+      }
+    }
+    return sources;
   }
 
   private static String edit(String source, List<String> following) {
