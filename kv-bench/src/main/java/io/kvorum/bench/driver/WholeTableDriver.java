@@ -88,7 +88,7 @@ public final class WholeTableDriver {
   }
 
   private static long cents(int row) {
-    return 500 + row % 40_000;
+    return 500L + row % 40_000;
   }
 
   /**

@@ -26,9 +26,10 @@ final class SyncModeAdvice {
   private SyncModeAdvice() {}
 
   /**
+   * Empty unless the store's fsync takes a fifth of a write's time or more.
+   *
    * @param entries the leader's last ones
    * @param logFsync the usual time of an fsync of its log; zero if that is unknown
-   * @return empty unless the store's fsync takes a fifth of a write's time or more
    */
   static Optional<String> of(
       String leader, SyncMode mode, List<EntryTimes> entries, Duration logFsync) {
