@@ -94,6 +94,17 @@ final class StagedWriteTest {
     assertThatThrownBy(write.reply()::join).hasCauseInstanceOf(OutcomeUnknownException.class);
   }
 
+  @Test
+  void endsWithTheRefusalOfItsUpload() {
+    commitLast(Request.OpenSession.class);
+    List<Outcome> refused = List.of(new Outcome.Invalid("no uploads"));
+
+    replies.getLast().complete(new Reply(new LogPosition(1, 2), false, refused));
+
+    assertThatThrownBy(write.reply()::join).hasMessageContaining("no uploads");
+    assertThat(log).hasSize(2);
+  }
+
   private PendingWrite begin() {
     Request put = new Request.Write(List.of(Mutation.put(new byte[1], new byte[1])));
     return new StagedWrite(pipeline, limits, put, Commands.request(put), scheduler.deadline(MINUTE))
