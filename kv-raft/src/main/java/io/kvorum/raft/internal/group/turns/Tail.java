@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * The writes of one group that a process knows to be on their way, in the probable order of the
  * log. It is kept only while that pays, see {@link Upkeep}. It only predicts; no result depends on
  * it. Only the owner of the pipeline changes it. Other threads leave their news in the pipeline's
- * queue and read what was published last.
+ * queue, and read what was published last. Only {@link #viewAt} waits, and not for long.
  *
  * <p>Invariants: (1) a view holds all writes of a request or none, and never changes; (2) it holds
  * no request that is predicted to fail; (3) at a replica it is empty while a write that it lacks

@@ -9,7 +9,7 @@ public enum WriteKind {
   REPEATABLE,
   /** A repeatable command that needs no place in flight: its lease or session would end. */
   SIGN_OF_LIFE,
-  /** A sign of life that also passes while the disk is low, see {@link Urgency}. */
+  /** A repeatable command that needs no place, and passes a low disk: see {@link Urgency}. */
   URGENT,
   /** An urgent command that is proposed only if this replica leads, and at most once. */
   URGENT_HERE,
