@@ -69,7 +69,7 @@
     <ratis.version>3.3.1</ratis.version>                   <!-- consensus -->
     <ratis.metrics.version>3.3.0</ratis.metrics.version>   <!-- the counters of Ratis; its 3.3.1 did not resolve -->
     <slf4j.version>2.0.20</slf4j.version>                  <!-- logging facade -->
-    <pcollections.version>5.0.0</pcollections.version>     <!-- persistent sorted map of the in-memory store -->
+    <pcollections.version>5.0.0</pcollections.version>     <!-- persistent sorted maps: the in-memory store, the tail -->
     <picocli.version>4.7.7</picocli.version>               <!-- command line of kv -->
     <progressbar.version>0.10.2</progressbar.version>      <!-- progress bar of kv demo -->
     <jline.version>4.7.1</jline.version>                   <!-- line editor of kv shell -->

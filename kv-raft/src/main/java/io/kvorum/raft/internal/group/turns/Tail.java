@@ -28,16 +28,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 
 /*
  * Implementation notes. Each request has a place, and the writes of all live requests stand in one
  * WriteTree. A view is that tree with a range of places, so no question passes over the requests.
  *
- *   committed              open
- *   [ at the timestamp ]   [ appended by this follower | sent from here, or admitted by this leader ]
- *   0                      APPENDED                      SENT
+ *   committed  [ appended by this follower | sent from here, or admitted by this leader ]
+ *            lastCommitted               lastOrdered
+ *
+ * A request keeps its place unless the log orders it otherwise, so a write normally enters the tree
+ * once. Old commits leave it in bulk.
  *
  * A surprise, such as an unforeseen conflict, outdates the predictions behind it. They are all made
  * again in one pass, which the requests of an entry share.
@@ -75,12 +79,13 @@ public final class Tail {
   static final int MAX_GENERATIONS = 4;
 
   private static final long MAX_WAIT_NANOS = 20_000_000;
-  private static final long APPENDED = Long.MAX_VALUE - (1L << 61);
-  private static final long SENT = Long.MAX_VALUE - (1L << 60);
   private static final long END = Long.MAX_VALUE;
 
-  /** Between two sent requests. Each request that overtakes may halve it. */
-  private static final long GAP = 1 << 20;
+  /** Before a sent request, for those that the log puts there. Each that overtakes may halve it. */
+  private static final long GAP = 1 << 24;
+
+  /** Before any other request. */
+  private static final long STEP = 16;
 
   private record Entry(long index, ByteString logData) {}
 
@@ -92,6 +97,7 @@ public final class Tail {
    */
   private record Published(
       @Nullable WriteTree writes,
+      NavigableMap<Long, Long> places,
       long evictedTs,
       long resolvedTs,
       long oldestStartTs,
@@ -117,7 +123,7 @@ public final class Tail {
   private volatile boolean isKept;
   private volatile int pending;
   private volatile long outdatedFrom = END; // the place from which predictions are out of date
-  private volatile Published published = new Published(null, 0, 0, END, 0);
+  private volatile Published published = new Published(null, TreePMap.empty(), 0, 0, END, 0);
 
   // of the owner
   private final Map<RequestName, PendingRequest> byId = new HashMap<>();
@@ -125,8 +131,9 @@ public final class Tail {
   private final NavigableMap<Long, PendingRequest> open = new TreeMap<>(); // by place
   private final Queue<PendingRequest> finished = new ArrayDeque<>(); // their waiters are not told
   private @Nullable WriteTree writes;
-  private long lastAppended = APPENDED;
-  private long lastSent = SENT;
+  private TreePMap<Long, Long> places = TreePMap.empty(); // of the commits, by their timestamps
+  private long lastCommitted;
+  private long lastOrdered;
   private long bytes;
   private long addedBytes;
   private long evictedTs;
@@ -184,7 +191,8 @@ public final class Tail {
     isKept = upkeep.keeps();
     if (isKept) {
       reviewLater();
-    } else {
+    }
+    if (!isKept || lastOrdered > END / 2) { // the places begin again
       forgetAll();
     }
   }
@@ -214,6 +222,9 @@ public final class Tail {
     committed.clear();
     byId.clear();
     writes = null;
+    places = TreePMap.empty();
+    lastCommitted = 0;
+    lastOrdered = 0;
     bytes = 0;
     oldestStartTs = END;
     publish();
@@ -236,8 +247,9 @@ public final class Tail {
     }
     Published now = current();
     long missed = missedTs.get();
+    long above = placeAt(now.places, readTs);
     if (now.writes == null
-        || now.writes.highest() <= readTs
+        || now.writes.highest() <= above
         || (hasReplica && !isWhole(now))
         || readTs < Math.max(missed, now.evictedTs)
         || Math.min(readTs, carriedTs) > Math.max(missed, now.resolvedTs)) { // it lags behind
@@ -251,7 +263,14 @@ public final class Tail {
       viewed.merge(generation, 1, Integer::sum);
     }
     // Without a replica, only the requests of one snapshot are known to fit together.
-    return new TailView(now.writes, readTs, END, !hasReplica, () -> release(generation));
+    Predicate<PendingRequest> fits = one -> hasReplica || one.isBlind() || one.startTs() == readTs;
+    return new TailView(now.writes, above, END, fits, () -> release(generation));
+  }
+
+  /* Of the last commit that a snapshot holds. */
+  private static long placeAt(NavigableMap<Long, Long> places, long ts) {
+    Map.Entry<Long, Long> last = places.floorEntry(ts);
+    return last == null ? 0 : last.getValue();
   }
 
   private void release(long generation) {
@@ -272,7 +291,8 @@ public final class Tail {
 
   /** The writes that have not committed yet, for a short look. */
   TailView underWay() {
-    return new TailView(current().writes, APPENDED, END);
+    Published now = current();
+    return new TailView(now.writes, placeAt(now.places, END), END);
   }
 
   private Published current() {
@@ -304,7 +324,8 @@ public final class Tail {
       outdatedFrom = END;
     }
     pending = open.size();
-    published = new Published(writes, evictedTs, resolvedTs, oldestStartTs, addedBytes / MAX_BYTES);
+    long generation = addedBytes / MAX_BYTES;
+    published = new Published(writes, places, evictedTs, resolvedTs, oldestStartTs, generation);
   }
 
   private void outdate(long fromPlace) {
@@ -316,7 +337,7 @@ public final class Tail {
       return null;
     }
     boolean isComplete = request.startTs() >= Math.max(missedTs.get(), evictedTs);
-    return new TailView(writes, request.startTs(), place)
+    return new TailView(writes, placeAt(places, request.startTs()), place)
         .conflictOf(request.transaction, isComplete);
   }
 
@@ -324,25 +345,38 @@ public final class Tail {
   private void show(PendingRequest request) {
     long place = request.isLive() ? request.place : NOWHERE;
     if (place != request.shownAt) {
-      writes =
-          request.shownAt == NOWHERE ? writes : WriteTree.without(writes, request, request.shownAt);
+      if (request.shownAt != NOWHERE) {
+        request.changes.forEach(
+            (key, _) -> writes = WriteTree.without(writes, key, request.shownAt));
+      }
       writes = place == NOWHERE ? writes : WriteTree.with(writes, request, place);
       request.shownAt = place;
     }
-    if (place > APPENDED) {
+    if (place > lastCommitted) {
       oldestStartTs = Math.min(oldestStartTs, request.startTs());
     }
   }
 
-  private void move(PendingRequest request, long place) {
+  /* Makes a request the next one behind a place. False if it does not fit. */
+  private boolean putBehind(long before, PendingRequest request) {
+    Long next = open.higherKey(before);
+    long place = before + (next == null ? STEP : Math.min(STEP, (next - before) / 2));
+    if (next == null || next != request.place) {
+      if (place == before || (request.place == NOWHERE && !add(request))) {
+        return false;
+      }
+      put(request, place);
+      request.isDoomed = true; // until the next prediction
+      outdate(place);
+    }
+    lastOrdered = Math.max(lastOrdered, request.place);
+    return true;
+  }
+
+  private void put(PendingRequest request, long place) {
     open.remove(request.place);
     request.place = place;
-    if (place > APPENDED) {
-      open.put(place, request);
-    } else if (place != NOWHERE) {
-      committed.add(request);
-    }
-    show(request);
+    open.put(place, request);
   }
 
   // ---- the path into the log -----------------------------------------------------------------
@@ -423,11 +457,11 @@ public final class Tail {
       if (!overtakes(request, doom)) {
         return doom;
       }
-    } else {
+    } else if (add(request)) {
       request.isDoomed = doom != null;
-      lastSent = (open.higherKey(SENT) == null ? SENT : lastSent) + GAP; // so it never overflows
-      var _ = add(request, lastSent);
+      put(request, Math.max(lastOrdered, open.isEmpty() ? 0 : open.lastKey()) + GAP);
     }
+    show(request);
     publish();
     return null;
   }
@@ -448,26 +482,26 @@ public final class Tail {
       } while (!passed.getLast().equals(doom.rival()));
     }
     long behind = passed.getLast().place;
-    long before = Math.max(behind - GAP, earlier.hasNext() ? earlier.next().place : SENT);
+    long before = Math.max(behind - GAP, earlier.hasNext() ? earlier.next().place : lastOrdered);
     if (behind - before < 2
         || !passed.stream().allMatch(PendingRequest::mayBeOvertaken)
         || passed.stream().anyMatch(later -> request.changesOneOf(later.checkedKeys()))
-        || !add(request, before + (behind - before) / 2)) {
+        || !add(request)) {
       return false;
     }
+    put(request, before + (behind - before) / 2);
     passed.forEach(later -> later.overtaken++);
     request.passed = passed.getLast().id;
     return true;
   }
 
-  private boolean add(PendingRequest request, long place) {
+  private boolean add(PendingRequest request) {
     if (!isKept || request.bytes > MAX_REQUEST_BYTES) {
       return false;
     }
     while (!committed.isEmpty()
         && (committed.size() >= MAX_REQUESTS || bytes + request.bytes > MAX_BYTES)) {
-      evictedTs = Math.max(evictedTs, committed.element().commitTs);
-      forget(committed.remove());
+      evictQuarter();
     }
     if (bytes + request.bytes > MAX_BYTES) {
       return false;
@@ -477,14 +511,28 @@ public final class Tail {
     byId.put(request.id, request);
     bytes += request.bytes;
     addedBytes += request.bytes;
-    move(request, place);
     return true;
+  }
+
+  private void evictQuarter() {
+    long last = 0;
+    for (int left = Math.ceilDiv(committed.size(), 4); left > 0; left--) {
+      PendingRequest oldest = committed.remove();
+      evictedTs = Math.max(evictedTs, oldest.commitTs);
+      last = oldest.place;
+      oldest.shownAt = NOWHERE;
+      forget(oldest);
+    }
+    writes = WriteTree.above(writes, last);
+    places = places.tailMap(evictedTs, true);
   }
 
   private void forget(PendingRequest request) {
     byId.remove(request.id);
     bytes -= request.bytes;
-    move(request, NOWHERE);
+    open.remove(request.place);
+    request.place = NOWHERE;
+    show(request);
   }
 
   /**
@@ -506,7 +554,7 @@ public final class Tail {
       known.commitTs = ts; // the entries before it are still to come
       outdate(known.isLive() && !known.isConditional ? END : known.place);
     } else if (hasOutcome || known.index == 0) {
-      finish(known, hasReplica ? NOT_COMMITTED : ts);
+      var _ = finish(known, hasReplica ? NOT_COMMITTED : ts);
     }
     if (outdatedFrom == END) { // else the next question does that, once for many answers
       publish();
@@ -523,22 +571,26 @@ public final class Tail {
     };
   }
 
-  /* Takes an open request out, and keeps it if it has committed. */
-  private void finish(PendingRequest request, long ts) {
-    boolean commits = ts != NOT_COMMITTED;
-    if ((request.isDoomed || request.isConditional) == commits) {
+  /* Ends an open or new request. Returns whether the tail keeps it as a commit. */
+  private boolean finish(PendingRequest request, long ts) {
+    boolean commits = ts != NOT_COMMITTED && putBehind(lastCommitted, request);
+    if (request.place == NOWHERE) {
+      return false;
+    } else if ((request.isDoomed || request.isConditional) == commits) {
       outdate(request.place);
     }
-    if (commits) {
-      if (hasReplica && open.firstKey() < request.place) {
-        outdate(APPENDED);
-      }
-      request.commitTs = ts;
-      request.isDoomed = false;
-      move(request, ts);
-    } else {
+    if (!commits) {
       forget(request);
+      return false;
     }
+    request.commitTs = ts;
+    request.isDoomed = false;
+    lastCommitted = request.place;
+    committed.add(open.remove(lastCommitted));
+    // The answers to a client may come out of order.
+    places = places.plus(Math.max(ts, places.isEmpty() ? ts : places.lastKey()), lastCommitted);
+    show(request);
+    return true;
   }
 
   // ---- the log of this replica ---------------------------------------------------------------
@@ -572,17 +624,11 @@ public final class Tail {
 
   /* Behind the appended requests, and before those that were only sent. False if it does not fit. */
   private boolean append(PendingRequest request, long index) {
-    if (request.place == NOWHERE) {
-      request.index = index;
-      request.isDoomed = doomOf(request, SENT) != null;
-      outdate(request.isLive() ? SENT : END);
-      return add(request, ++lastAppended);
-    } else if (request.place > SENT) {
-      request.index = index;
-      outdate(open.higherKey(SENT) == request.place ? END : lastAppended);
-      move(request, ++lastAppended);
+    if (request.place != NOWHERE && request.place <= lastOrdered) {
+      return true; // a repetition
     }
-    return true;
+    request.index = index;
+    return putBehind(lastOrdered, request);
   }
 
   /** The requests of an entry have their outcomes, which cannot be read yet. */
@@ -622,7 +668,7 @@ public final class Tail {
     oldestStartTs = END;
     for (PendingRequest request : List.copyOf(open.values())) {
       if (request.commitTs <= entryTs || (request.index != 0 && request.index <= index)) {
-        finish(request, NOT_COMMITTED); // truncated, or applied with a checkpoint
+        var _ = finish(request, NOT_COMMITTED); // truncated, or applied with a checkpoint
         finished.add(request);
       } else {
         show(request);
@@ -635,18 +681,11 @@ public final class Tail {
   /* False if the tail lacks the request. */
   private boolean resolve(Request request, long ts) {
     PendingRequest known = ts == NOT_COMMITTED || !isKept ? byId.get(idOf(request)) : find(request);
-    if (known == null) {
-      return false;
-    } else if (known.place == NOWHERE) {
-      known.commitTs = ts;
-      outdate(APPENDED);
-      finished.add(known);
-      return add(known, ts);
-    } else if (known.place > APPENDED) { // else this is a repetition
-      finish(known, ts);
-      finished.add(known);
+    if (known == null || (known.place != NOWHERE && known.place <= lastCommitted)) {
+      return known != null; // a repetition
     }
-    return true;
+    finished.add(known);
+    return finish(known, ts);
   }
 
   private static boolean changesKeys(Request request) {

@@ -12,7 +12,6 @@ import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.group.turns.PendingRequest.Change;
-import io.kvorum.raft.internal.group.turns.WriteTree.Write;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -37,27 +36,25 @@ public final class TailView {
   private final @Nullable WriteTree writes;
   private final long above;
   private final long below;
-  private final boolean isOfOneSnapshot;
+  private final Predicate<PendingRequest> fits;
   private final Runnable release;
 
-  /** The writes between two places. The place of a commit is its timestamp. */
+  /** The writes between two places. */
   TailView(@Nullable WriteTree writes, long above, long below) {
-    this(writes, above, below, false, () -> {});
+    this(writes, above, below, _ -> true, () -> {});
   }
 
-  /**
-   * @param isOfOneSnapshot whether it leaves out the transactions that have not read {@code above}
-   */
+  /** Those of the requests that fit. */
   TailView(
       @Nullable WriteTree writes,
       long above,
       long below,
-      boolean isOfOneSnapshot,
+      Predicate<PendingRequest> fits,
       Runnable release) {
     this.writes = writes;
     this.above = above;
     this.below = below;
-    this.isOfOneSnapshot = isOfOneSnapshot;
+    this.fits = fits;
     this.release = release;
   }
 
@@ -82,8 +79,8 @@ public final class TailView {
 
   /** The first key of a range, in one direction, of which a write is pending; null if none. */
   public byte @Nullable [] firstIn(KeyRange range, boolean reverse) {
-    Write first = isEmpty() ? null : find(writes, sideOf(range), reverse, write -> true);
-    return first == null ? null : first.key;
+    WriteTree first = isEmpty() ? null : find(writes, sideOf(range), reverse, write -> true);
+    return first == null ? null : first.key();
   }
 
   /** All such keys. It finds each one when it is asked for. */
@@ -96,11 +93,11 @@ public final class TailView {
 
   /** The last request that changes a key of these ranges; null if there is none. */
   @Nullable PendingRequest lastWriterIn(List<KeyRange> ranges) {
-    Write last = null;
+    WriteTree last = null;
     for (KeyRange range : ranges) {
       last = newest(writes, sideOf(range), last);
     }
-    return last == null ? null : last.request;
+    return last == null ? null : last.request();
   }
 
   /** Whether a request could assume what the pending writes make of this key. */
@@ -139,7 +136,7 @@ public final class TailView {
   /* The changes of all requests as one. */
   private Change changeOf(byte[] key) {
     Deque<Update> updates = new ArrayDeque<>(0);
-    Write base =
+    WriteTree base =
         lastOf(
             key,
             write -> {
@@ -149,11 +146,11 @@ public final class TailView {
     return new Change(base == null ? null : base.change().write(), List.copyOf(updates));
   }
 
-  private @Nullable Write lastOf(byte[] key) {
+  private @Nullable WriteTree lastOf(byte[] key) {
     return lastOf(key, _ -> true);
   }
 
-  private @Nullable Write lastOf(byte[] key, Predicate<Write> wanted) {
+  private @Nullable WriteTree lastOf(byte[] key, Predicate<WriteTree> wanted) {
     return isEmpty()
         ? null
         : find(writes, other -> Arrays.compareUnsigned(other, key), true, wanted);
@@ -172,48 +169,45 @@ public final class TailView {
   }
 
   /* Walks over the writes of some keys until one is wanted. In reverse, the newest comes first. */
-  private @Nullable Write find(
+  private @Nullable WriteTree find(
       @Nullable WriteTree tree,
       ToIntFunction<byte[]> keys,
       boolean reverse,
-      Predicate<Write> wanted) {
+      Predicate<WriteTree> wanted) {
     if (tree == null || tree.highest() <= above || tree.lowest() >= below) {
       return null;
     }
-    int side = keys.applyAsInt(tree.write().key);
+    int side = keys.applyAsInt(tree.key());
     if (side != 0) {
       return find(side < 0 ? tree.right() : tree.left(), keys, reverse, wanted);
     }
-    Write found = find(reverse ? tree.right() : tree.left(), keys, reverse, wanted);
+    WriteTree found = find(reverse ? tree.right() : tree.left(), keys, reverse, wanted);
     if (found != null) {
       return found;
     }
-    return shows(tree.write()) && wanted.test(tree.write())
-        ? tree.write()
+    return shows(tree) && wanted.test(tree)
+        ? tree
         : find(reverse ? tree.left() : tree.right(), keys, reverse, wanted);
   }
 
-  private @Nullable Write newest(
-      @Nullable WriteTree tree, ToIntFunction<byte[]> keys, @Nullable Write known) {
-    long least = known == null ? above : known.place;
+  private @Nullable WriteTree newest(
+      @Nullable WriteTree tree, ToIntFunction<byte[]> keys, @Nullable WriteTree known) {
+    long least = known == null ? above : known.place();
     if (tree == null || tree.highest() <= least) {
       return known;
     }
-    Write write = tree.write();
-    int side = keys.applyAsInt(write.key);
+    int side = keys.applyAsInt(tree.key());
     if (side != 0) {
       return newest(side < 0 ? tree.right() : tree.left(), keys, known);
     }
-    Write best = write.place > least && shows(write) ? write : known;
+    WriteTree best = tree.place() > least && shows(tree) ? tree : known;
     return tree.left() != null && tree.left().highest() == tree.highest()
         ? newest(tree.right(), keys, newest(tree.left(), keys, best))
         : newest(tree.left(), keys, newest(tree.right(), keys, best));
   }
 
-  private boolean shows(Write write) {
-    return write.place > above
-        && write.place < below
-        && (!isOfOneSnapshot || write.request.isBlind() || write.request.startTs() == above);
+  private boolean shows(WriteTree write) {
+    return write.place() > above && write.place() < below && fits.test(write.request());
   }
 
   /**
@@ -225,7 +219,7 @@ public final class TailView {
   Tail.@Nullable Refusal conflictOf(TransactionRequest transaction, boolean isComplete) {
     Set<byte[]> assumed = new TreeSet<>(Arrays::compareUnsigned);
     for (Mutation write : transaction.assumed()) {
-      Write last = lastOf(write.key());
+      WriteTree last = lastOf(write.key());
       Change found = last == null ? null : last.change();
       // Only the store knows the result of an update.
       if (found == null ? isComplete : found.updates().isEmpty() && !write.equals(found.write())) {
@@ -253,7 +247,7 @@ public final class TailView {
   }
 
   private Tail.Refusal conflict(ConflictKind kind, byte[] key) {
-    Write last = lastOf(key);
-    return new Tail.Refusal(new Outcome.Conflict(kind, key), last == null ? null : last.request);
+    WriteTree last = lastOf(key);
+    return new Tail.Refusal(new Outcome.Conflict(kind, key), last == null ? null : last.request());
   }
 }

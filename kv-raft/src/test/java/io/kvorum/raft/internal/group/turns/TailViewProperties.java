@@ -35,7 +35,13 @@ final class TailViewProperties {
         model.put(place, request);
         writes = WriteTree.with(writes, request, place);
       } else {
-        writes = WriteTree.without(writes, old, place);
+        for (byte[] key : old.changes.keySet()) {
+          writes = WriteTree.without(writes, key, place);
+        }
+      }
+      if (random.nextInt(20) == 0) {
+        model.headMap(place, true).clear();
+        writes = WriteTree.above(writes, place);
       }
       long above = random.nextInt(PLACES);
       long below = above + 1 + random.nextInt(PLACES);
