@@ -217,7 +217,7 @@ public final class TailView {
    * @return null if it will probably pass
    */
   Tail.@Nullable Refusal conflictOf(TransactionRequest transaction, boolean isComplete) {
-    Set<byte[]> assumed = new TreeSet<>(Arrays::compareUnsigned);
+    Set<byte[]> judged = new TreeSet<>(Arrays::compareUnsigned);
     for (Mutation write : transaction.assumed()) {
       WriteTree last = lastOf(write.key());
       Change found = last == null ? null : last.change();
@@ -225,15 +225,15 @@ public final class TailView {
       if (found == null ? isComplete : found.updates().isEmpty() && !write.equals(found.write())) {
         return conflict(ConflictKind.READ, write.key());
       }
-      assumed.add(write.key());
+      judged.add(write.key());
     }
     for (Mutation write : transaction.mutations()) {
-      if (has(write.key()) && !assumed.contains(write.key())) {
+      if (judged.add(write.key()) && has(write.key())) {
         return conflict(ConflictKind.WRITE, write.key());
       }
     }
     for (byte[] key : transaction.readKeys()) {
-      if (has(key) && !assumed.contains(key)) {
+      if (!judged.contains(key) && has(key)) {
         return conflict(ConflictKind.READ, key);
       }
     }
