@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.call.CriticalPath;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -48,7 +49,7 @@ final class ApplyLoopTest {
 
     @Override
     public void applied(LogPosition position) {
-      appliers.add(Thread.currentThread().getName());
+      appliers.add(CriticalPath.isOn() ? Thread.currentThread().getName() : "an unmarked thread");
     }
 
     @Override

@@ -76,7 +76,7 @@ final class PendingRecords {
       return;
     }
     Ranges.within(written, range).clear();
-    approximateBytes += length(range.start()) + length(range.end());
+    approximateBytes += Ranges.bytesOf(range);
     deleted.add(range);
   }
 
@@ -127,10 +127,6 @@ final class PendingRecords {
 
   private static KeyValue record(byte[] key, byte[] value) {
     return new KeyValue(key.clone(), value.clone());
-  }
-
-  private static int length(byte @Nullable [] bound) {
-    return bound == null ? 0 : bound.length;
   }
 
   void writeTo(BatchRecords batch) {

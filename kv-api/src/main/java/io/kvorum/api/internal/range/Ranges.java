@@ -56,4 +56,11 @@ public final class Ranges {
     NavigableMap<byte[], T> tail = start == null ? all : all.tailMap(start, true);
     return end == null ? tail : tail.headMap(end, false);
   }
+
+  /** The length of both bounds together. */
+  public static long bytesOf(KeyRange range) {
+    byte[] start = range.start();
+    byte[] end = range.end();
+    return (start == null ? 0L : start.length) + (end == null ? 0 : end.length);
+  }
 }

@@ -868,7 +868,7 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
 
   private void remember(ReadRanges.Range range) {
     if (!readRanges.contains(range.keys())) {
-      long size = length(range.keys().start()) + length(range.keys().end());
+      long size = Ranges.bytesOf(range.keys());
       checkRoom(0, size);
       readRanges.add(range);
       bytes += size;
@@ -891,10 +891,6 @@ public final class OpenTransaction extends TransactionAttempt implements RunKeys
               + InterpreterLimits.TRANSACTION_BYTES
               + "; split it");
     }
-  }
-
-  private static long length(byte @Nullable [] bound) {
-    return bound == null ? 0 : bound.length;
   }
 
   private static byte @Nullable [] copy(byte @Nullable [] bytes) {

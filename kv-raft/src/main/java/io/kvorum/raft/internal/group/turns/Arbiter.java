@@ -102,7 +102,7 @@ public final class Arbiter {
    */
   public Turns.Turn join(
       List<ByteString> keys, Standing standing, Deadline deadline, Turns.@Nullable Turn before) {
-    tail.keep(standing.keepsLosing());
+    tail.keep(standing.needsTail());
     Turns.Turn turn = turns.join(keys, standing, deadline, before);
     if (!turn.reached().isDone()) {
       try {
@@ -129,8 +129,9 @@ public final class Arbiter {
 
   /** Answers another node or a client, whose claims end with it. */
   public CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
-    tail.keep(request.step() == PeerRequest.Turn.Step.TAKE);
-    return claims.answer(request, asker);
+    CompletableFuture<PeerAnswer> answer = claims.answer(request, asker);
+    tail.keep(!answer.isDone()); // processes compete for a key
+    return answer;
   }
 
   private Function<PeerRequest.Turn, CompletableFuture<?>> leader() {
@@ -172,7 +173,7 @@ public final class Arbiter {
    */
   public @Nullable PendingRequest read(CommandPart command, boolean leads) {
     List<Request> requests =
-        tail.isKept() && (leads || command.mostBytes() <= Tail.MAX_REQUEST_BYTES)
+        (leads ? tail.isKept() || claims.keepsKeys() : tail.mayHold(command.mostBytes()))
             ? Commands.requestsOf(command.command())
             : List.of();
     if (requests.size() != 1) {
@@ -227,7 +228,7 @@ public final class Arbiter {
         sender != SENT_BEFORE
             && request.id.kind() == Kind.ONE_PHASE
             && !request.transaction.priority().reserves(); // only the log makes a reservation
-    byte[] claimed = mayRefuse ? claims.keptFrom(sender, request) : null;
+    byte[] claimed = mayRefuse && claims.keepsKeys() ? claims.keptFrom(sender, request) : null;
     return claimed == null
         ? tail.enter(request, mayRefuse)
         : new Tail.Refusal(new Outcome.Locked(claimed, CLAIM), null);

@@ -64,11 +64,12 @@ final class Claims {
     this.scheduler = scheduler;
   }
 
+  boolean keepsKeys() {
+    return !owners.isEmpty();
+  }
+
   /** The first of these keys that is granted to another process; null if there is none. */
   byte @Nullable [] keptFrom(long process, PendingRequest request) {
-    if (owners.isEmpty()) {
-      return null;
-    }
     return Turns.keysOf(
             request.transaction.mutations().stream().map(Mutation::key),
             request.transaction.readRanges())

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.group.turns;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.range.Ranges;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -95,7 +96,7 @@ public final class PendingRequest {
     // A copy is as long as its source, and only the store has that.
     long bytes = REQUEST_OVERHEAD + (transaction.copies().isEmpty() ? 0 : Tail.MAX_REQUEST_BYTES);
     for (KeyRange range : transaction.readRanges()) {
-      bytes += KEY_OVERHEAD + lengthOf(range.start()) + lengthOf(range.end());
+      bytes += KEY_OVERHEAD + Ranges.bytesOf(range);
     }
     for (Mutation write : transaction.assumed()) {
       bytes += KEY_OVERHEAD + TailView.size(write);
@@ -110,10 +111,6 @@ public final class PendingRequest {
       bytes += KEY_OVERHEAD + key.length;
     }
     return bytes;
-  }
-
-  private static int lengthOf(byte @Nullable [] bound) {
-    return bound == null ? 0 : bound.length;
   }
 
   /** Tells the keys whose change would defeat it. The result keeps none of its values. */

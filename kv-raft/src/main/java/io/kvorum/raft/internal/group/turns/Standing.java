@@ -64,9 +64,9 @@ public record Standing(
     return new Standing(losses, wastedNanos, bodyNanos, metClaim, spansGroups, true, isPressed);
   }
 
-  /** Whether it needs the tail, and a turn that holds in its process. */
-  boolean keepsLosing() {
-    return losses >= LOSSES || isStarving();
+  /** Whether its process is to keep the tail, even if that does not pay. */
+  boolean needsTail() {
+    return losses >= LOSSES;
   }
 
   /** Whether it needs a claim, which holds up all other processes. */
@@ -76,7 +76,7 @@ public record Standing(
 
   /** Whether its turn holds against the first runs of its own process. */
   boolean excludesOthers() {
-    return keepsLosing() || spansGroups || bodyNanos >= QUICK_NANOS;
+    return needsTail() || isStarving() || spansGroups || bodyNanos >= QUICK_NANOS;
   }
 
   /**

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -109,8 +109,8 @@ public final class Tail {
   /* Appended entries are read at the next question, and most never are. */
   private final Queue<Entry> unread = new ConcurrentLinkedQueue<>();
 
-  private final AtomicLong missedIndex = new AtomicLong(); // of the last entry that was not read
-  private final AtomicLong missedTs = new AtomicLong(); // of the last commit that it lacks
+  private final LongAccumulator missedIndex = new LongAccumulator(Math::max, 0); // of an entry
+  private final LongAccumulator missedTs = new LongAccumulator(Math::max, 0); // of a commit
   private volatile boolean hasReplica;
   private volatile long carriedIndex;
   private volatile long carriedTs; // of the last commit that has changed keys
@@ -201,6 +201,10 @@ public final class Tail {
     return isKept;
   }
 
+  boolean mayHold(long requestBytes) {
+    return isKept && requestBytes <= MAX_REQUEST_BYTES;
+  }
+
   /** Whether a pass over the pending requests takes a while. */
   public boolean isLong() {
     return pending > MAX_PASSED;
@@ -212,10 +216,10 @@ public final class Tail {
   }
 
   private void forgetAll() {
-    committed.forEach(request -> raise(missedTs, request.commitTs));
-    open.values().forEach(request -> raise(missedIndex, request.index));
+    committed.forEach(request -> missedTs.accumulate(request.commitTs));
+    open.values().forEach(request -> missedIndex.accumulate(request.index));
     for (Entry entry = unread.poll(); entry != null; entry = unread.poll()) {
-      raise(missedIndex, entry.index());
+      missedIndex.accumulate(entry.index());
     }
     finished.addAll(open.values());
     open.clear();
@@ -229,10 +233,6 @@ public final class Tail {
     oldestStartTs = END;
     publish();
     tellWaiters();
-  }
-
-  private static void raise(AtomicLong mark, long value) {
-    long _ = mark.accumulateAndGet(value, Math::max);
   }
 
   // ---- questions, of any thread --------------------------------------------------------------
@@ -448,7 +448,7 @@ public final class Tail {
    */
   @Nullable Refusal enter(PendingRequest request, boolean mayRefuse) {
     var _ = current();
-    if (byId.containsKey(request.id)) {
+    if (!isKept || byId.containsKey(request.id)) {
       return null;
     }
     Refusal doom = doomOf(request, END);
@@ -496,7 +496,7 @@ public final class Tail {
   }
 
   private boolean add(PendingRequest request) {
-    if (!isKept || request.bytes > MAX_REQUEST_BYTES) {
+    if (!mayHold(request.bytes)) {
       return false;
     }
     while (!committed.isEmpty()
@@ -520,7 +520,7 @@ public final class Tail {
       PendingRequest oldest = committed.remove();
       evictedTs = Math.max(evictedTs, oldest.commitTs);
       last = oldest.place;
-      oldest.shownAt = NOWHERE;
+      oldest.shownAt = NOWHERE; // the pass below removes its writes
       forget(oldest);
     }
     writes = WriteTree.above(writes, last);
@@ -574,7 +574,7 @@ public final class Tail {
   /* Ends an open or new request. Returns whether the tail keeps it as a commit. */
   private boolean finish(PendingRequest request, long ts) {
     boolean commits = ts != NOT_COMMITTED && putBehind(lastCommitted, request);
-    if (request.place == NOWHERE) {
+    if (request.place == NOWHERE) { // new, and it does not fit
       return false;
     } else if ((request.isDoomed || request.isConditional) == commits) {
       outdate(request.place);
@@ -600,7 +600,7 @@ public final class Tail {
     if (isKept && index - carriedIndex <= MAX_UNREAD) {
       unread.add(new Entry(index, logData));
     } else {
-      raise(missedIndex, index);
+      missedIndex.accumulate(index);
     }
   }
 
@@ -612,7 +612,7 @@ public final class Tail {
       isRead &= pending == null ? !changesKeys(request) : append(pending, index);
     }
     if (!isRead) {
-      raise(missedIndex, index);
+      missedIndex.accumulate(index);
     }
   }
 
@@ -646,7 +646,7 @@ public final class Tail {
       hasFinished = true;
       pipeline.executeAlone(() -> resolve(index, entryTs, requests, outcomes));
     } else {
-      raise(missedTs, entryTs);
+      missedTs.accumulate(entryTs);
     }
     carriedIndex = index;
   }
@@ -662,7 +662,7 @@ public final class Tail {
     for (int i = 0; i < outcomes.size(); i++) {
       long ts = timestampOf(outcomes.get(i));
       if (!resolve(requests.get(i), ts) && ts != NOT_COMMITTED && changesKeys(requests.get(i))) {
-        raise(missedTs, ts);
+        missedTs.accumulate(ts);
       }
     }
     oldestStartTs = END;

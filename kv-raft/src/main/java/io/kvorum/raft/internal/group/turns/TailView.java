@@ -25,42 +25,30 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The writes that will probably commit above one snapshot. Immutable; arrays are not copied. */
-public final class TailView {
+/**
+ * The writes that will probably commit above one snapshot: those of the requests between two places
+ * that fit. Immutable; arrays are not copied.
+ */
+public record TailView(
+    @Nullable WriteTree writes,
+    long above,
+    long below,
+    Predicate<PendingRequest> fits,
+    Runnable onRelease) {
 
   /** The most bytes that one request assumes. Each replica logs and compares them once more. */
   public static final int MAX_ASSUMED_BYTES = 16 * 1024;
 
+  private static final Predicate<WriteTree> ANY = _ -> true;
   public static final TailView EMPTY = new TailView(null, 0, 0);
 
-  private final @Nullable WriteTree writes;
-  private final long above;
-  private final long below;
-  private final Predicate<PendingRequest> fits;
-  private final Runnable release;
-
-  /** The writes between two places. */
   TailView(@Nullable WriteTree writes, long above, long below) {
     this(writes, above, below, _ -> true, () -> {});
   }
 
-  /** Those of the requests that fit. */
-  TailView(
-      @Nullable WriteTree writes,
-      long above,
-      long below,
-      Predicate<PendingRequest> fits,
-      Runnable release) {
-    this.writes = writes;
-    this.above = above;
-    this.below = below;
-    this.fits = fits;
-    this.release = release;
-  }
-
   /** Ends the use of a view from {@link Tail#viewAt}; once. */
   public void release() {
-    release.run();
+    onRelease.run();
   }
 
   /** The bytes of its key and value. */
@@ -74,12 +62,12 @@ public final class TailView {
 
   /** Whether a write of this key is pending. */
   public boolean has(byte[] key) {
-    return lastOf(key) != null;
+    return lastOf(key, ANY) != null;
   }
 
   /** The first key of a range, in one direction, of which a write is pending; null if none. */
   public byte @Nullable [] firstIn(KeyRange range, boolean reverse) {
-    WriteTree first = isEmpty() ? null : find(writes, sideOf(range), reverse, write -> true);
+    WriteTree first = isEmpty() ? null : find(writes, sideOf(range), reverse, ANY);
     return first == null ? null : first.key();
   }
 
@@ -146,14 +134,8 @@ public final class TailView {
     return new Change(base == null ? null : base.change().write(), List.copyOf(updates));
   }
 
-  private @Nullable WriteTree lastOf(byte[] key) {
-    return lastOf(key, _ -> true);
-  }
-
   private @Nullable WriteTree lastOf(byte[] key, Predicate<WriteTree> wanted) {
-    return isEmpty()
-        ? null
-        : find(writes, other -> Arrays.compareUnsigned(other, key), true, wanted);
+    return find(writes, other -> Arrays.compareUnsigned(other, key), true, wanted);
   }
 
   /* Below 0 for a key before the range, and above 0 for one behind it. */
@@ -219,7 +201,7 @@ public final class TailView {
   Tail.@Nullable Refusal conflictOf(TransactionRequest transaction, boolean isComplete) {
     Set<byte[]> judged = new TreeSet<>(Arrays::compareUnsigned);
     for (Mutation write : transaction.assumed()) {
-      WriteTree last = lastOf(write.key());
+      WriteTree last = lastOf(write.key(), ANY);
       Change found = last == null ? null : last.change();
       // Only the store knows the result of an update.
       if (found == null ? isComplete : found.updates().isEmpty() && !write.equals(found.write())) {
@@ -247,7 +229,7 @@ public final class TailView {
   }
 
   private Tail.Refusal conflict(ConflictKind kind, byte[] key) {
-    WriteTree last = lastOf(key);
+    WriteTree last = lastOf(key, ANY);
     return new Tail.Refusal(new Outcome.Conflict(kind, key), last == null ? null : last.request());
   }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.group.write;
 
-import io.kvorum.api.RequestId;
-
 /**
  * The number of one write. Its holder gives it back once, by one of the three methods of {@link
  * ClientSession} that say how the write has ended.
@@ -11,9 +9,4 @@ import io.kvorum.api.RequestId;
  * @param takenNanos when it was taken
  */
 record SequenceNumber(
-    ClientSession session, long sequence, long acknowledgedBelow, long takenNanos) {
-
-  RequestId id() {
-    return new RequestId(session.id(), sequence);
-  }
-}
+    ClientSession session, long sequence, long acknowledgedBelow, long takenNanos) {}

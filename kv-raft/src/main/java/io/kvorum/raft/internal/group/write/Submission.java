@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.RequestId;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.wire.CommandPart;
@@ -336,7 +337,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     SequenceNumber ticket = progress.ticket();
     return ticket == null
         ? new OutcomeUnknownException(why, cause)
-        : new OutcomeUnknownException(why, ticket.id(), cause);
+        : new OutcomeUnknownException(
+            why, new RequestId(ticket.session().id(), ticket.sequence()), cause);
   }
 
   private void settle(@Nullable Reply reply, @Nullable RuntimeException error) {

@@ -81,15 +81,25 @@ public final class WriteSessions {
 
   /** A number for a write; null if no session is open, and {@link #open} opens one. */
   @Nullable SequenceNumber poll() {
-    List<ClientSession> ends = new ArrayList<>();
-    SequenceNumber ticket;
+    List<ClientSession> ends;
     try (var _ = lock.hold()) {
-      ticket = closed == null ? take(scheduler.nanos(), ends) : null;
+      ClientSession session = current;
+      if (session == null || closed != null) {
+        return null;
+      }
+      long now = scheduler.nanos();
+      boolean hasExpired = session.nanosSinceSign(now) >= timeToLive.toNanos();
+      SequenceNumber ticket = hasExpired ? null : session.take(now);
+      if (ticket != null) {
+        return ticket;
+      } else if (!hasExpired || !session.isSettled()) { // after an outage the leader has renewed it
+        retired.add(session);
+      }
+      current = null;
+      ends = takeEnded();
     }
-    if (!ends.isEmpty()) {
-      var _ = end(ends, TIMEOUT);
-    }
-    return ticket;
+    var _ = end(ends, TIMEOUT);
+    return null;
   }
 
   /** Completes when a session is open. Fails if none can be opened, or the sessions are closed. */
@@ -118,23 +128,6 @@ public final class WriteSessions {
                           : new OverloadedException(String.valueOf(outcome), SOON));
             });
     return open;
-  }
-
-  private @Nullable SequenceNumber take(long now, List<ClientSession> ends) {
-    ClientSession session = current;
-    if (session == null) {
-      return null;
-    }
-    boolean hasExpired = session.nanosSinceSign(now) >= timeToLive.toNanos();
-    SequenceNumber ticket = hasExpired ? null : session.take(now);
-    if (ticket == null) {
-      current = null;
-      if (!hasExpired || !session.isSettled()) { // after an outage the leader has renewed it
-        retired.add(session);
-        collectEnds(ends);
-      }
-    }
-    return ticket;
   }
 
   private void opened(@Nullable Outcome outcome, long sent) {
@@ -168,7 +161,7 @@ public final class WriteSessions {
 
   /** Sends the signs of life that are needed now. The timer calls it, from the first session on. */
   void tick() {
-    List<ClientSession> ends = new ArrayList<>();
+    List<ClientSession> ends;
     List<ClientSession> keep = new ArrayList<>();
     try (var _ = lock.hold()) {
       if (closed != null) {
@@ -185,7 +178,7 @@ public final class WriteSessions {
       }
       retired.stream().filter(one -> !one.isSettled()).forEach(keep::add);
       keep.removeIf(one -> one.nanosSinceSign(now) < timeToLive.toNanos() / 3);
-      collectEnds(ends);
+      ends = takeEnded();
     }
     var _ = end(ends, TIMEOUT);
     keep.forEach(this::keepAlive);
@@ -209,12 +202,13 @@ public final class WriteSessions {
   // ---- ends ----------------------------------------------------------------------------------
 
   /* Retired sessions that no caller needs, and the oldest of too many that are in doubt. */
-  private void collectEnds(List<ClientSession> ends) {
-    retired.stream().filter(ClientSession::isSettled).forEach(ends::add);
-    retired.removeAll(ends);
+  private List<ClientSession> takeEnded() {
+    List<ClientSession> ends = new ArrayList<>();
+    retired.removeIf(session -> session.isSettled() && ends.add(session));
     List<ClientSession> idle = retired.stream().filter(session -> !session.isBusy()).toList();
     ends.addAll(idle.subList(0, Math.max(0, idle.size() - RETIRED)));
     retired.removeAll(ends);
+    return ends;
   }
 
   /* A session that is not ended this way expires. */
@@ -233,14 +227,14 @@ public final class WriteSessions {
    * @param maxWait how long to wait for that
    */
   public void close(Supplier<KvException> reason, Duration maxWait) {
-    List<ClientSession> ends = new ArrayList<>();
+    List<ClientSession> ends;
     try (var _ = lock.hold()) {
       closed = reason;
       if (current != null) {
         retired.add(current);
         current = null;
       }
-      retired.stream().filter(ClientSession::isSettled).forEach(ends::add);
+      ends = retired.stream().filter(ClientSession::isSettled).toList();
       retired.clear();
     }
     try {

@@ -117,6 +117,12 @@ final class DecisionsTest {
     assertThat(periodsKept(dropped.afterConflict(true), 10_000, 300)).isEqualTo(6);
   }
 
+  @Test
+  void oneLostRunOfASlowBodyIsNoReasonToKeepTheTail() {
+    assertThat(Stream.of(lost(100), lostTimes(2), lostTimes(3)).map(Standing::needsTail))
+        .containsExactly(false, false, true);
+  }
+
   private static long periodsKept(Upkeep first, int requests, int uses) {
     return Stream.iterate(first, Upkeep::keeps, last -> last.afterPeriod(requests, uses))
         .limit(100)

@@ -258,6 +258,39 @@ final class TailTest {
   }
 
   @Test
+  void aClientsAnswersMayComeOutOfOrder() {
+    Tail client = new Tail(clock.scheduler(), pipeline);
+    client.keep(false);
+    PendingRequest first = parse(put(A, 1));
+    PendingRequest second = parse(put(B, 1));
+    assertThat(client.enter(first, true)).isNull();
+    assertThat(client.enter(second, true)).isNull();
+
+    client.answered(second, new Outcome.Committed(12));
+    client.answered(first, new Outcome.Committed(11));
+
+    assertThat(client.viewAt(START).keysIn(KeyRange.all(), false)).containsExactly(A, B);
+    assertThat(client.viewAt(12).isEmpty()).isTrue();
+    assertThat(client.underWay().isEmpty()).isTrue();
+  }
+
+  @Test
+  void theLogMayOrderThousandsOfRequestsBeforeASentOneAndOldCommitsLeave() {
+    assertThat(admits(put(A, 1))).isTrue();
+    long lastTs = START;
+    for (int i = 0; i < 5_000; i++) {
+      Request other = once(new Request.Write(List.of(write(B, i))));
+      tail.appended(2 + i, Commands.of(other));
+      assertThat(tail.viewAt(lastTs).stateOf(B, Mutation.Delete::new)).isEqualTo(write(B, i));
+      carryOut(2 + i, other, new Outcome.Committed(++lastTs));
+    }
+
+    assertThat(tail.viewAt(lastTs).keysIn(KeyRange.all(), false)).containsExactly(A);
+    assertThat(tail.viewAt(lastTs - Tail.MAX_REQUESTS / 2).has(B)).isTrue();
+    assertThat(tail.viewAt(lastTs - Tail.MAX_REQUESTS - 1).isEmpty()).isTrue();
+  }
+
+  @Test
   void aTailThatDoesNotPayIsDroppedUntilACallKeepsLosing() {
     for (int i = 0; i < 500; i++) {
       carryOut(2 + i, put(new byte[] {(byte) i, (byte) (i >> 8)}, 1), new Outcome.Committed(5));

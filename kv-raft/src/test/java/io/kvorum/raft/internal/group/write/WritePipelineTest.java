@@ -35,6 +35,7 @@ import io.kvorum.raft.internal.net.protocol.PeerAnswer;
 import io.kvorum.raft.internal.net.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
@@ -57,7 +58,8 @@ final class WritePipelineTest {
 
   private static final ByteString URGENT = Commands.of(new Request.Clock(7));
 
-  private final Scheduler scheduler = new ManualClock().scheduler();
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
   private final List<String> asked = new ArrayList<>();
   private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
   private final List<Proposed> proposed = new ArrayList<>();
@@ -190,6 +192,36 @@ final class WritePipelineTest {
         .containsExactly('b', 'a', 'm');
     assertThat(run(leader, "ac").reply())
         .isCompletedWithValueMatching(reply -> reply.outcomes().get(0) instanceof Outcome.Conflict);
+  }
+
+  @Test
+  void aLoneClaimHoldsWithoutTheTailAndCompetingClaimsTakeItUpAgain() {
+    leads = true;
+    WritePipeline leader = pipeline(1L << 40, new WriteBudget(1_000, 1 << 20), 1_000);
+    Tail tail = leader.arbiter().tail();
+    tail.followsLog();
+    Outcome conflict = new Outcome.Conflict(ConflictKind.READ, new byte[] {'a'});
+    tail.carriedOut(1, List.of(transaction("aa")), List.of(conflict));
+    for (int i = 1; i <= 500; i++) {
+      Request write = new Request.Once(1, i, 0, transaction("bb"));
+      tail.carriedOut(1 + i, List.of(write), List.of(new Outcome.Committed(i)));
+    }
+    clock.advance(Duration.ofSeconds(1)); // it has not paid
+
+    assertThat(claim(leader, 1)).isDone();
+    ByteString rival = Commands.of(new Request.Once(2, 1, 0, transaction("aa")));
+    assertThat(leader.submitHere(rival, 2, deadline()))
+        .isCompletedWithValueMatching(reply -> reply.outcomes().get(0) instanceof Outcome.Locked);
+    assertThat(tail.isWhole()).isFalse();
+
+    assertThat(claim(leader, 2)).isNotDone();
+    assertThat(tail.isWhole()).isTrue();
+  }
+
+  private static CompletableFuture<?> claim(WritePipeline at, long process) {
+    List<ByteString> keys = List.of(ByteString.copyFromUtf8("a"));
+    var take = new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, process, keys, process, 0);
+    return at.arbiter().answer(take, Owner.PROCESS);
   }
 
   /* The first conflict starts the tail, so it learns of the winner only from the log. */
