@@ -379,7 +379,7 @@ public final class KvListing<T> {
    * own. If it throws or is interrupted, the earlier steps stay, and the call can be repeated. It
    * removes each item that is in the listing during the whole call, also if an update moves it
    * within the listing, unless the call outlasts the store's retention. Items that are added
-   * meanwhile may stay.
+   * meanwhile may stay. Without a filter, the items go in any order.
    *
    * <p>Outside a transaction, the call lists the keys at one snapshot. Each step first checks that
    * each of its items is still in the listing, so a filter may be asked again. After {@link #skip},

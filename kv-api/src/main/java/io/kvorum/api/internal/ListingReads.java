@@ -52,6 +52,9 @@ public interface ListingReads {
   /** The transaction that checks the calling thread's reads with these options; null if none. */
   @Nullable Body callersBody(ReadOptions options);
 
+  /** Whether a transaction checks the further pages that the calling thread reads. */
+  boolean isInBody();
+
   /** The running body of a transaction. */
   interface Body {
 

@@ -21,13 +21,15 @@ public final class Step {
   private final long maxBytes;
   private final long maxNanos;
   private final LongSupplier clock;
+  private final Runnable awaitTurn;
   private int items;
   private long bytes;
   private long begun;
   private boolean isCut;
   private @Nullable RuntimeException ofUser;
 
-  Step(int maxItems, long maxBytes, long maxNanos, LongSupplier clock) {
+  Step(int maxItems, long maxBytes, long maxNanos, LongSupplier clock, Runnable awaitTurn) {
+    this.awaitTurn = awaitTurn;
     this.maxItems = maxItems;
     this.maxBytes = maxBytes;
     this.maxNanos = maxNanos;
@@ -71,6 +73,11 @@ public final class Step {
       addBytes(bytesOf.applyAsLong(waiting.get(count++)));
     }
     return waiting.subList(0, count);
+  }
+
+  /** Returns once the earlier steps of a {@link StepQueue} have committed. */
+  public void awaitTurn() {
+    awaitTurn.run();
   }
 
   /** Runs code of the user. If that throws, the step is neither halved nor repeated. */

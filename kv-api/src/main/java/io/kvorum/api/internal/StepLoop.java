@@ -15,7 +15,10 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.Undeclared;
 import java.time.Duration;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -29,7 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sizes, repeats and logs the transactions of one long piece of work. The caller keeps the
- * position, and calls {@link #commit} until nothing is left. One thread.
+ * position, and calls {@link #commit} until nothing is left, or uses a {@link StepQueue}. One
+ * thread.
  *
  * <p>A transaction outlasts an election by itself, within the store's timeout. Unless the work is
  * {@link #resumable}, a step is repeated only if it has failed in the first half of that timeout.
@@ -62,10 +66,10 @@ public final class StepLoop {
   private final long begun;
   private boolean isResumable;
   private Predicate<RuntimeException> isOfOneItem = e -> e instanceof InvalidArgumentException;
-  private int size;
+  private volatile int size;
   private long items;
   private long logged;
-  private long lastCommitTs;
+  private volatile long lastCommitTs;
   private boolean hasCommitted;
   private boolean wasRepeated;
   private boolean wasItemTooSlow;
@@ -123,15 +127,24 @@ public final class StepLoop {
    *     the store it has not
    */
   public <T extends @Nullable Object> T commit(BiFunction<Transaction, Step, T> body) {
+    checkInterrupt();
+    Attempt<T> first = new Attempt<>(body, () -> {});
+    return commit(first, () -> kv.transact(first));
+  }
+
+  private void checkInterrupt() {
     if (hasCommitted && Thread.currentThread().isInterrupted()) {
       throw new UnavailableException("the thread was interrupted during " + work, null);
     }
+  }
+
+  private <T extends @Nullable Object> T commit(Attempt<T> first, Supplier<T> firstCall) {
     Failures failures = new Failures();
-    while (true) {
-      Attempt<T> attempt = new Attempt<>(body);
+    for (boolean isFirst = true; ; isFirst = false) {
+      Attempt<T> attempt = isFirst ? first : new Attempt<>(first.body, () -> {});
       RuntimeException failure;
       try {
-        return committed(attempt, kv.transact(attempt));
+        return committed(attempt, isFirst ? firstCall.get() : kv.transact(attempt));
       } catch (RuntimeException e) {
         failure = e;
       }
@@ -151,6 +164,78 @@ public final class StepLoop {
         failures.pauseOrThrow(failure);
         shrink(attempt.items());
       }
+    }
+  }
+
+  <T extends @Nullable Object> Begun<T> begin(BiFunction<Transaction, Step, T> body) {
+    return new Begun<>(body);
+  }
+
+  /** A step whose body runs in another thread. It commits only after its release. */
+  final class Begun<T extends @Nullable Object> {
+    private final CompletableFuture<Boolean> mayCommit = new CompletableFuture<>();
+    private final Attempt<T> attempt;
+    private final Aside<T> call;
+
+    private Begun(BiFunction<Transaction, Step, T> body) {
+      attempt = new Attempt<>(body, this::awaitRelease);
+      call = Aside.begin(kv, () -> kv.transact(tx -> isDropped() ? drop() : attempt.apply(tx)));
+    }
+
+    /* It gives up while the step before it outlasts an election, to keep its own timeout whole. */
+    private void awaitRelease() {
+      try {
+        boolean _ = Blocking.isDoneWithin(mayCommit, timeoutNanos / SHARES_OF_TIMEOUT);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      mayCommit.complete(false);
+      if (isDropped()) {
+        var _ = drop();
+      }
+    }
+
+    private boolean isDropped() {
+      return !mayCommit.getNow(true);
+    }
+
+    private T drop() {
+      throw new CancellationException("the step was dropped");
+    }
+
+    void release() {
+      checkInterrupt();
+      mayCommit.complete(true);
+    }
+
+    /** As {@link StepLoop#commit}. */
+    T end() {
+      if (isDropped()) {
+        call.close();
+        return commit(attempt.body);
+      }
+      return commit(attempt, this::outcome);
+    }
+
+    /* Only a commit checks the reads. Any other end may stem from a state without the last step. */
+    private T outcome() {
+      try {
+        T result = call.end();
+        if (attempt.isCommitted.get()) {
+          return result;
+        }
+      } catch (RuntimeException e) {
+        if (attempt.step == null || attempt.result != null) { // not of the body
+          throw e;
+        }
+      }
+      return kv.transact(attempt);
+    }
+
+    /** Drops it, unless it was released, and waits for its thread. */
+    void close() {
+      mayCommit.complete(false);
+      call.close();
     }
   }
 
@@ -228,12 +313,10 @@ public final class StepLoop {
   }
 
   /* As transact would have done, had it learnt the outcome in time. */
-  @SuppressWarnings("unchecked") // a listener in Kotlin throws checked exceptions undeclared
-  private <E extends Throwable> void callListeners(CommitListeners listeners, Commit commit)
-      throws E {
+  private static void callListeners(CommitListeners listeners, Commit commit) {
     Throwable failure = listeners.committed(commit);
     if (failure != null) {
-      throw (E) failure;
+      Undeclared.raise(failure);
     }
   }
 
@@ -276,6 +359,7 @@ public final class StepLoop {
   /** One call of transact. Its fields describe the last run of the body. */
   private final class Attempt<T extends @Nullable Object> implements Function<Transaction, T> {
     private final BiFunction<Transaction, Step, T> body;
+    private final Runnable awaitTurn;
     private final AtomicBoolean isCommitted = new AtomicBoolean();
     private int runs;
     private @Nullable Step step;
@@ -284,8 +368,9 @@ public final class StepLoop {
     private long itemsInTime;
     private boolean isItemTooSlow;
 
-    Attempt(BiFunction<Transaction, Step, T> body) {
+    Attempt(BiFunction<Transaction, Step, T> body, Runnable awaitTurn) {
       this.body = body;
+      this.awaitTurn = awaitTurn;
     }
 
     @Override
@@ -293,15 +378,16 @@ public final class StepLoop {
       if (++runs > RUNS_AT_FULL_SIZE) {
         shrink(items());
       }
-      Step room = new Step(size, maxBytes, timeoutNanos / SHARES_OF_TIMEOUT, clock);
+      Step room = new Step(size, maxBytes, timeoutNanos / SHARES_OF_TIMEOUT, clock, awaitTurn);
       step = room;
       result = null;
       noteCommit(tx, isCommitted);
       listeners = tx.internals();
       try {
         T returned = body.apply(tx, room);
-        result = () -> returned;
         itemsInTime = room.itemsInTime();
+        awaitTurn.run();
+        result = () -> returned;
         return returned;
       } finally {
         isItemTooSlow = room.items() == 1 && room.nanos() >= timeoutNanos;

@@ -6,6 +6,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.lock.LeaseLog;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
@@ -30,6 +31,9 @@ public interface StoreInternals extends ReadCounts {
 
   /** The context class loader of the threads of its node or client. */
   ClassLoader classLoader();
+
+  /** Threads for work that may wait, see {@link Aside}. */
+  Executor background();
 
   /** The reads of the disk by this node's replica of the first or only group. */
   DiskReads diskReads();

@@ -9,6 +9,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.KeyPages;
+import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.codec.Hashes;
 import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.cli.text.Terminal;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A temporary file by which {@code kv undo} tells the writes of an import from all others. It
- * outlives the import. One thread.
+ * outlives the import. One thread at a time.
  *
  * <pre>
  *   journal = MAGIC before (change* COMMIT commitTs)* change*        all are 64-bit numbers
@@ -97,13 +98,20 @@ public final class ImportJournal implements AutoCloseable {
         });
   }
 
-  /** Runs code that gives each of these keys a value in the transaction, and records that. */
-  public void add(Transaction tx, List<byte[]> keys, Runnable writes) {
+  /** Runs code that gives each of these keys a value in a step, and records that. Any thread. */
+  public void record(Transaction tx, Step step, List<byte[]> keys, Runnable writes) {
     List<Long> old = new ArrayList<>();
     KeyPages.forEach(tx, keys, (entry, i) -> old.add(digest(entry)));
     writes.run();
+    ByteBuffer changes = ByteBuffer.allocate(2 * Long.BYTES * keys.size());
     KeyPages.forEach(
-        tx, keys, (entry, i) -> append(hash(keys.get(i)), change(old.get(i), digest(entry))));
+        tx,
+        keys,
+        (entry, i) ->
+            changes.putLong(hash(keys.get(i))).putLong(change(old.get(i), digest(entry))));
+    step.awaitTurn();
+    begin(tx);
+    append(changes.array());
   }
 
   /** Follows the last commit, and prints the undo command again. */
@@ -149,9 +157,13 @@ public final class ImportJournal implements AutoCloseable {
   }
 
   private void append(long first, long second) {
+    append(ByteBuffer.allocate(2 * Long.BYTES).putLong(first).putLong(second).array());
+  }
+
+  private void append(byte[] numbers) {
     try {
-      file.write(ByteBuffer.allocate(2 * Long.BYTES).putLong(first).putLong(second).array());
-      length += 2 * Long.BYTES;
+      file.write(numbers);
+      length += numbers.length;
     } catch (IOException e) {
       throw RunFolder.noTemporaryFile(e);
     }

@@ -287,7 +287,7 @@ class RemovalTest {
         });
 
     assertThat(listing.removeAll()).isEqualTo(ROWS);
-    assertThat(stepsBeforeRefusals).containsExactly(0, 1);
+    assertThat(stepsBeforeRefusals).map(before -> before > 0).containsExactly(false, true);
     assertThat(ids()).isEmpty();
   }
 

@@ -3,9 +3,11 @@ package io.kvorum.api.internal.listing;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.Aside;
 import io.kvorum.api.internal.StoreInternals;
 import io.kvorum.api.internal.call.MissedWriteException;
 import io.kvorum.api.internal.range.CallCursor;
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All entries of a range, read in pages from the state of the first page. Between two pages nothing
- * is open, so nothing needs to be closed. A page takes all entries that its cursor has fetched.
+ * is open, so nothing needs to be closed. A page takes all entries that its cursor has fetched. A
+ * long stream outside a transaction reads one page ahead, in another thread.
  */
 public final class EntryPages {
 
@@ -32,12 +35,21 @@ public final class EntryPages {
   private static final int PAGE_ENTRIES = 1_000;
   private static final long PAGE_BYTES = 1 << 20;
 
+  /** A stream that has taken so many pages will probably take the next one too. */
+  private static final int PAGES_ALONE = 3;
+
+  /**
+   * @param rest the keys behind it; null if none are left
+   */
+  private record Page(List<KeyValue> entries, @Nullable KeyRange rest) {}
+
   private final ReplicatedKv kv;
   private final boolean reverse;
   private final long timestamp;
   private @Nullable KeyRange rest;
-  private int wanted = FIRST_ENTRIES;
+  private int pages;
   private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
+  private @Nullable Aside<@Nullable Page> ahead;
 
   public EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse, ReadOptions options) {
     this.kv = kv;
@@ -53,10 +65,31 @@ public final class EntryPages {
 
   private @Nullable KeyValue nextEntry() {
     if (!page.hasNext() && rest != null) {
-      page = next(rest).iterator();
-      wanted = PAGE_ENTRIES;
+      Aside<@Nullable Page> begun = ahead;
+      ahead = null;
+      Page known = begun == null || isInBody() ? null : begun.end();
+      Page next = known != null ? known : read(rest, pages == 0 ? FIRST_ENTRIES : PAGE_ENTRIES);
+      page = next.entries().iterator();
+      KeyRange later = next.rest();
+      rest = later;
+      if (++pages >= PAGES_ALONE && later != null && !isInBody()) {
+        ahead = Aside.begin(kv, () -> readAhead(later));
+      }
     }
     return page.hasNext() ? page.next() : null;
+  }
+
+  private boolean isInBody() {
+    return StoreInternals.of(kv).listingReads().isInBody();
+  }
+
+  /* Null after a failure, which may be over when the stream gets there. */
+  private @Nullable Page readAhead(KeyRange range) {
+    try {
+      return read(range, PAGE_ENTRIES);
+    } catch (KvException | IllegalStateException e) {
+      return null;
+    }
   }
 
   /** The memory that the key and the value of an entry take. */
@@ -71,6 +104,12 @@ public final class EntryPages {
 
   /** Reads the first page of a range. */
   public List<KeyValue> next(KeyRange range) {
+    Page first = read(range, FIRST_ENTRIES);
+    rest = first.rest();
+    return first.entries();
+  }
+
+  private Page read(KeyRange range, int wanted) {
     List<KeyValue> entries = new ArrayList<>();
     long bytes = 0;
     KeyRange after = null;
@@ -92,7 +131,6 @@ public final class EntryPages {
       }
       after = Ranges.after(range, entries.get(entries.size() - 1).key(), reverse);
     }
-    rest = after;
-    return entries;
+    return new Page(entries, after);
   }
 }

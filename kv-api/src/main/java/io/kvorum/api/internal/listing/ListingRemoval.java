@@ -10,10 +10,12 @@ import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
+import io.kvorum.api.internal.StepQueue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +37,7 @@ public record ListingRemoval(
     ListingScan scan,
     @Nullable Predicate<Match> filter,
     byte @Nullable [] lastKept) {
-  private static final int STEP_ENTRIES = 1_000;
+  private static final int STEP_ENTRIES = 500;
 
   /** Of the entries that a step reads, and the keys that it deletes. */
   private static final int STEP_BYTES = 4 << 20;
@@ -46,7 +48,7 @@ public record ListingRemoval(
   /** Few, so that a slow filter spends little time on rows that have expired meanwhile. */
   private static final int EXPIRING_PAGE = 100;
 
-  private record Progress(int seen, long removed) {}
+  private record Progress(int seen, long removed, boolean hasExpiries) {}
 
   public long atOnce(Transaction tx) {
     checkNeighbours();
@@ -77,24 +79,46 @@ public record ListingRemoval(
     // A filter may have a state, and must then meet the items in their order.
     SnapshotKeys listed =
         new SnapshotKeys(scan.behind(lastKept), filter != null, this::timestampOf);
-    long removed = 0;
-    do { // also without keys: a guard, or a body around this call, refuses the transaction
-      List<KeyValue> next = loop.read(() -> listed.peek(loop.size()));
-      Progress progress = loop.commit((tx, step) -> step(tx, step, next));
-      listed.drop(progress.seen);
-      removed += progress.removed;
-      if (loop.wasRepeated()) {
-        passExpiring(loop, listed);
-      }
-    } while (!listed.isExhausted());
+    LongAdder removed = new LongAdder();
+    try (StepQueue steps = new StepQueue(loop)) {
+      int underWay = 0; // so many of the listed keys
+      do { // also without keys: a guard, or a body around this call, refuses the transaction
+        int passed = underWay;
+        List<KeyValue> next = loop.read(() -> listed.peek(passed, loop.size()));
+        underWay = 0;
+        if (passed > 0 && next.isEmpty()) {
+          boolean _ = steps.finish();
+        } else if (steps.add(
+            (tx, step) -> step(tx, step, next),
+            done -> {
+              removed.add(done.removed);
+              // A filter stays in the caller's thread.
+              return advance(loop, listed, done) && done.seen == next.size() && filter == null;
+            })) {
+          underWay = next.size();
+        }
+      } while (!listed.isExhausted());
+    }
     loop.finished();
-    return removed;
+    return removed.sum();
+  }
+
+  /* False if it may have passed more keys than the step has seen. */
+  private boolean advance(StepLoop loop, SnapshotKeys listed, Progress done) {
+    listed.drop(done.seen);
+    if (done.hasExpiries) {
+      listed.keepOrder();
+    }
+    if (loop.wasRepeated()) {
+      passExpiring(loop, listed);
+    }
+    return !loop.wasRepeated();
   }
 
   /* Otherwise the steps would follow the expiries of a log, for as long as its rows live. */
   private void passExpiring(StepLoop loop, SnapshotKeys listed) {
     for (int passed = STEP_ENTRIES; passed == STEP_ENTRIES; ) {
-      List<KeyValue> next = loop.read(() -> listed.peek(STEP_ENTRIES));
+      List<KeyValue> next = loop.read(() -> listed.peek(0, STEP_ENTRIES));
       if (next.isEmpty() || !listed.canPostpone()) {
         return;
       }
@@ -165,6 +189,7 @@ public record ListingRemoval(
     KeyValue unconfirmed = null;
     int seen = 0;
     long removed = 0;
+    boolean hasExpiries = false;
     for (boolean hasRoom = true; hasRoom && seen < keys.size(); ) {
       List<@Nullable KeyValue> rows = KeyPages.first(tx, keys.subList(seen, keys.size()));
       owner.prefetchRemovals(tx, () -> rows.stream().filter(Objects::nonNull));
@@ -173,6 +198,7 @@ public record ListingRemoval(
         if (!hasRoom) {
           break;
         } else if (row != null && isListed(schema, row)) {
+          hasExpiries |= tx.internals().expireAtCovered(row.key()) != 0;
           List<byte[]> deleted =
               step.ask(() -> passes(row)) ? owner.remove(tx, row.key()) : List.of();
           removed += deleted.isEmpty() ? 0 : 1;
@@ -188,7 +214,7 @@ public record ListingRemoval(
       CountPlan.reportUnconfirmed(
           scan.through(new RangeReader.OfTransaction(tx, false)), unconfirmed);
     }
-    return new Progress(seen, removed);
+    return new Progress(seen, removed, hasExpiries);
   }
 
   private byte @Nullable [] schemaIn(Transaction tx) {

@@ -8,6 +8,8 @@ import io.kvorum.api.internal.ListingIndex;
 import io.kvorum.api.internal.range.KeySource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.ToLongFunction;
@@ -23,7 +25,11 @@ final class SnapshotKeys {
   private static final int MERGED_RANGES = 256;
 
   private static final long MAX_POSTPONED_BYTES = 8 << 20;
+  private static final long MAX_SORTED_BYTES = 8 << 20;
   private static final int KEY_OVERHEAD = 64;
+
+  private static final Comparator<KeyValue> BY_ROW =
+      Comparator.comparing(KeyValue::value, Arrays::compareUnsigned);
 
   private final ListingScan newest;
   private final ToLongFunction<KeyRange> timestampOf;
@@ -34,31 +40,44 @@ final class SnapshotKeys {
   private @Nullable ListingScan snapshot;
   private boolean isSnapshotUnused;
   private byte @Nullable [] last;
+  private boolean sorts;
+  private long dropped;
 
   // Of the first part.
   private @Nullable MatchCursor matches;
   private byte @Nullable [] position;
 
   /**
-   * @param isOrdered whether the keys of a merge must come in its order
+   * @param isOrdered whether the keys must come in the order of the listing. If not, the entries of
+   *     an index come in runs that are sorted by their rows, so that a step finds its rows together
    */
   SnapshotKeys(ListingScan newest, boolean isOrdered, ToLongFunction<KeyRange> timestampOf) {
     this.newest = newest;
     this.timestampOf = timestampOf;
+    sorts = !isOrdered && newest.keys().index() != null;
     parts = new ArrayDeque<>(newest.keys().split(isOrdered ? Integer.MAX_VALUE : MERGED_RANGES));
   }
 
-  /** The next keys, which stay until they are dropped. Only an index entry has its value. */
-  List<KeyValue> peek(int count) {
+  /**
+   * The next keys, which stay until they are dropped. Only an index entry has its value.
+   *
+   * @param passed so many keys of earlier answers are left out
+   */
+  List<KeyValue> peek(int passed, int count) {
+    int end = passed + count;
     while (true) {
       try {
-        fill(count + 1); // one more shows whether a step follows
+        if (sorts && waiting.size() <= end && dropped > count) {
+          fill(end + 1, dropped); // the runs double, so short work lists little ahead
+          waiting.subList(passed, waiting.size()).sort(BY_ROW);
+        }
+        fill(end + 1, 0); // one more shows whether a step follows
         if (waiting.isEmpty()) {
           waiting.addAll(postponed);
           postponed.clear();
           room = 0;
         }
-        return List.copyOf(waiting.subList(0, Math.min(count, waiting.size())));
+        return List.copyOf(waiting.subList(passed, Math.min(end, waiting.size())));
       } catch (RuntimeException e) {
         matches = null;
         if (!(e instanceof ReadTimestampCompactedException) || isSnapshotUnused) {
@@ -71,6 +90,12 @@ final class SnapshotKeys {
 
   void drop(int count) {
     waiting.subList(0, count).clear();
+    dropped += count;
+  }
+
+  /** Further keys come in the order of the listing, in which the rows of a log expire. */
+  void keepOrder() {
+    sorts = false;
   }
 
   /** False once the postponed keys take too much memory, or have their turn. */
@@ -91,10 +116,13 @@ final class SnapshotKeys {
     return parts.isEmpty() && waiting.isEmpty() && postponed.isEmpty();
   }
 
-  private void fill(int count) {
+  /* Lists so many keys, and up to the wanted number as far as the memory allows. */
+  private void fill(int count, long wanted) {
     ListingScan pinned = snapshot != null ? snapshot : pin();
     KeySelection keys = newest.keys();
-    while (waiting.size() < count && !parts.isEmpty()) {
+    long bytes = 0;
+    while (!parts.isEmpty()
+        && (waiting.size() < count || (waiting.size() < wanted && bytes < MAX_SORTED_BYTES))) {
       matches =
           matches != null ? matches : pinned.over(parts.element()).behind(position).positions();
       Match match = matches.next();
@@ -106,6 +134,7 @@ final class SnapshotKeys {
       } else {
         KeyValue entry = match.entry();
         waiting.add(keys.index() != null ? entry : new KeyValue(entry.key(), KeySource.NO_VALUE));
+        bytes += EntryPages.bytesOf(waiting.getLast()) + KEY_OVERHEAD;
         position = match.position();
         isSnapshotUnused = false;
       }

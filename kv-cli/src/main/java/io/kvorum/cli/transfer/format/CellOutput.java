@@ -4,8 +4,10 @@ package io.kvorum.cli.transfer.format;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.Writer;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
 import org.apache.commons.csv.QuoteMode;
@@ -35,6 +37,24 @@ public interface CellOutput {
    */
   void row(List<?> cells, Supplier<String> name) throws IOException;
 
+  /** The arguments of {@link #row}. */
+  record Row(List<?> cells, Supplier<String> name) {}
+
+  /** Rows that are ready to be added. */
+  interface Part {
+    void add() throws IOException;
+  }
+
+  /** Does as much of the work for these rows as any thread can do. */
+  default Part layOut(Stream<Row> rows) throws IOException {
+    List<Row> all = rows.toList();
+    return () -> {
+      for (Row each : all) {
+        row(each.cells(), each.name());
+      }
+    };
+  }
+
   void finish() throws IOException;
 
   /**
@@ -43,36 +63,39 @@ public interface CellOutput {
    */
   final class Csv implements CellOutput {
     private final Writer out;
-    private final StringBuilder line = new StringBuilder(); // collects many short writes
-    private final CSVPrinter printer;
+    private final CSVFormat format;
 
     private Csv(Writer out, char separator, List<String> header) throws IOException {
       this.out = out;
-      CSVFormat.Builder format = CSVFormat.DEFAULT.builder().setQuoteMode(QuoteMode.ALL);
-      printer = format.setDelimiter(separator).setRecordSeparator('\n').get().print(line);
+      CSVFormat.Builder quoted = CSVFormat.DEFAULT.builder().setQuoteMode(QuoteMode.ALL);
+      format = quoted.setDelimiter(separator).setRecordSeparator('\n').get();
       int marked = CsvHeader.marked(header);
       for (int i = 0; i < header.size(); i++) {
         String name = header.get(i);
         boolean isBare = i != marked && CsvHeader.isPlain(name);
-        line.append(i == 0 ? "" : String.valueOf(separator))
+        out.append(i == 0 ? "" : String.valueOf(separator))
             .append(
                 isBare ? name : '"' + SpreadsheetCell.guarded(name).replace("\"", "\"\"") + '"');
       }
-      endLine();
+      out.write('\n');
     }
 
     @Override
     public void row(List<?> cells, Supplier<String> name) throws IOException {
-      for (Object cell : cells) {
-        printer.print(cell instanceof String text ? SpreadsheetCell.guarded(text) : cell);
-      }
-      endLine();
+      layOut(Stream.of(new Row(cells, name))).add();
     }
 
-    private void endLine() throws IOException {
-      printer.println();
-      out.append(line);
-      line.setLength(0);
+    @Override
+    public Part layOut(Stream<Row> rows) throws IOException {
+      StringBuilder lines = new StringBuilder();
+      CSVPrinter printer = format.print(lines);
+      for (Iterator<Row> rest = rows.iterator(); rest.hasNext(); ) {
+        for (Object cell : rest.next().cells()) {
+          printer.print(cell instanceof String text ? SpreadsheetCell.guarded(text) : cell);
+        }
+        printer.println();
+      }
+      return () -> out.append(lines);
     }
 
     @Override

@@ -238,7 +238,7 @@ public final class ExportRowsCommand implements Callable<Integer> {
     String table = export.table().description().name();
     try (MvccCursor cursor = from.kv().openCursor(export.table().range(), snapshot.options());
         Progress progress = new Progress("exporting " + table, "rows", -1)) {
-      long rows = export.write(cursor, output, progress);
+      long rows = export.write(from.kv(), cursor, output, progress);
       output.finish().forEach(warning -> Terminal.of(spec).say(Shown.sentence(warning)));
       return rows;
     } catch (CodecException e) {

@@ -172,7 +172,7 @@ public final class ImportRowsCommand implements Callable<Integer> {
         Progress progress =
             new Progress("importing", "rows", plan.count(Fate.ADDED) + plan.count(Fate.CHANGED))) {
       RowLoading loading = new RowLoading(to, table, source, journal, progress);
-      try {
+      try (loading) {
         plan.forEach(loading::add);
         loading.finish();
       } catch (KvException e) {

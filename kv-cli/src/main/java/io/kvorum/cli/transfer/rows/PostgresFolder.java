@@ -5,6 +5,7 @@ import static io.kvorum.cli.transfer.rows.PostgresNames.quoted;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
+import io.kvorum.cli.transfer.format.CellOutput;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Target;
 import io.kvorum.records.internal.Description;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Lays tables out as scripts for psql. {@link #SCRIPT} creates the tables, includes a file with the
@@ -174,9 +176,12 @@ final class PostgresFolder {
       PostgresOutput csv = new PostgresOutput(rows.description(), extra, out);
       return new RowOutput() {
         @Override
-        public void add(Rows.Row row, List<String> expiry) throws IOException {
-          hasNullInKey |= key.keySet().stream().anyMatch(part -> part.get(row.fields()) == null);
-          csv.add(row, expiry);
+        public CellOutput.Part layOut(Stream<Line> lines) {
+          List<Line> all = lines.toList();
+          return () -> {
+            hasNullInKey |= all.stream().anyMatch(line -> hasNullInKey(line.row()));
+            csv.layOut(all.stream()).add();
+          };
         }
 
         @Override
@@ -189,6 +194,10 @@ final class PostgresFolder {
           return notices.stream().map(notice -> rows.description() + ": " + notice).toList();
         }
       };
+    }
+
+    private boolean hasNullInKey(Rows.Row row) {
+      return key.keySet().stream().anyMatch(part -> part.get(row.fields()) == null);
     }
 
     private String create() {

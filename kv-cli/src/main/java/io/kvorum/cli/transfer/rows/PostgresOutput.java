@@ -3,6 +3,7 @@ package io.kvorum.cli.transfer.rows;
 
 import io.kvorum.api.KvException;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.transfer.format.CellOutput;
 import io.kvorum.cli.transfer.format.Column;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.internal.Description;
@@ -49,7 +50,16 @@ final class PostgresOutput implements RowOutput {
   }
 
   @Override
-  public void add(Rows.Row row, List<String> extra) throws IOException {
+  public CellOutput.Part layOut(Stream<Line> lines) {
+    List<Line> all = lines.toList();
+    return () -> {
+      for (Line line : all) {
+        add(line.row(), line.extra());
+      }
+    };
+  }
+
+  private void add(Rows.Row row, List<String> extra) throws IOException {
     List<@Nullable String> cells = cells(row);
     extra.forEach(cell -> cells.add(cell.isEmpty() ? null : cell));
     out.write(

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.internal.call.Blocking;
-import io.kvorum.api.internal.call.Daemons;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.Aside;
+import io.kvorum.api.internal.call.Undeclared;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
+import io.kvorum.cli.transfer.format.CellOutput;
 import io.kvorum.cli.transfer.format.ExpiryOptions;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.internal.tools.Rows;
@@ -13,11 +16,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import org.jspecify.annotations.Nullable;
 
 /** Writes the rows of one table, with the columns of expiries and bases that the user wants. */
 record RowExport(Rows table, Expiries expiries, boolean withBase) {
@@ -42,42 +40,45 @@ record RowExport(Rows table, Expiries expiries, boolean withBase) {
   }
 
   /**
-   * Returns the number of rows. The caller finishes the output. A second thread parses and hashes
-   * one batch, while this thread writes the batch before it and reads the next one.
+   * Returns the number of rows. The caller finishes the output. Two threads lay out a batch each,
+   * because a parsed row is costly to hand from one core to the other.
    */
-  long write(MvccCursor cursor, RowOutput output, Progress progress) throws IOException {
-    ExecutorService parser = Daemons.pool("kv-export", 1);
-    try {
-      long rows = 0;
-      CompletableFuture<List<Line>> parsed = parseNext(cursor, parser);
-      while (parsed != null) {
-        CompletableFuture<List<Line>> next = parseNext(cursor, parser);
-        for (Line line : join(parsed)) {
-          output.add(line.row(), line.extra());
-          progress.reached(++rows);
-        }
-        parsed = next;
+  long write(ReplicatedKv kv, MvccCursor cursor, RowOutput output, Progress progress)
+      throws IOException {
+    long rows = 0;
+    for (boolean hasMore = true; hasMore; progress.reached(rows)) {
+      List<Stored> first = nextBatch(cursor);
+      try (Aside<CellOutput.Part> aside = Aside.begin(kv, () -> layOut(first, output))) {
+        List<Stored> second = first.isEmpty() ? first : nextBatch(cursor);
+        CellOutput.Part own = layOut(second, output);
+        aside.end().add();
+        own.add();
+        rows += first.size() + second.size();
+        hasMore = !second.isEmpty();
       }
-      return rows;
-    } finally {
-      parser.shutdownNow();
     }
+    return rows;
   }
 
-  /** Null at the end of the cursor. */
-  private @Nullable CompletableFuture<List<Line>> parseNext(MvccCursor cursor, Executor parser) {
+  private List<Stored> nextBatch(MvccCursor cursor) {
     List<Stored> batch = new ArrayList<>();
     for (long bytes = 0; bytes < BATCH_BYTES && cursor.next(); ) {
-      batch.add(new Stored(table.row(cursor.entry()), cursor.expireAt()));
+      batch.add(new Stored(cursor.entry(), cursor.expireAt()));
       bytes += ROW_OVERHEAD + cursor.valueLength();
     }
-    return batch.isEmpty()
-        ? null
-        : CompletableFuture.supplyAsync(() -> batch.stream().map(this::line).toList(), parser);
+    return batch;
   }
 
-  private Line line(Stored stored) {
-    Rows.Row row = stored.row();
+  private CellOutput.Part layOut(List<Stored> batch, RowOutput output) {
+    try {
+      return output.layOut(batch.stream().map(this::line));
+    } catch (IOException | RuntimeException e) { // the first row at fault is to be named
+      return () -> Undeclared.raise(e);
+    }
+  }
+
+  private RowOutput.Line line(Stored stored) {
+    Rows.Row row = table.row(stored.entry());
     long expireAt = stored.expireAt();
     if (expireAt > 0 && expiries == Expiries.REFUSED) {
       throw new InvalidInputException(
@@ -87,25 +88,12 @@ record RowExport(Rows table, Expiries expiries, boolean withBase) {
               + " with the times, or --without-expiries to drop them");
     }
     var _ = row.fields(); // the row keeps them for the output
-    return new Line(
+    return new RowOutput.Line(
         row,
         extra(
             Objects.toString(ExpiryOptions.timeOf(expireAt), ""),
             withBase ? Baseline.of(table, row, expireAt).cell() : ""));
   }
 
-  private static List<Line> join(CompletableFuture<List<Line>> parsed) {
-    try {
-      return Blocking.join(parsed);
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof Error error) {
-        throw error;
-      }
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
-  }
-
-  private record Stored(Rows.Row row, long expireAt) {}
-
-  private record Line(Rows.Row row, List<String> extra) {}
+  private record Stored(KeyValue entry, long expireAt) {}
 }

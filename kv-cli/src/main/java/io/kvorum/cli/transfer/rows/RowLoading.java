@@ -5,7 +5,9 @@ import io.kvorum.api.ConflictException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
+import io.kvorum.api.internal.StepQueue;
 import io.kvorum.cli.data.Expiries;
 import io.kvorum.cli.data.ImportJournal;
 import io.kvorum.cli.data.RunningMember;
@@ -22,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Writes rows in their order, many in each transaction. One thread. */
-final class RowLoading {
+final class RowLoading implements AutoCloseable {
 
   private static final int BATCH_ROWS = 500;
   private static final int BATCH_BYTES = 256 << 10;
@@ -33,12 +35,15 @@ final class RowLoading {
 
   private final RunningMember to;
   private final StepLoop loop;
+  private final StepQueue steps;
   private final Rows table;
   private final String file;
   private final ImportJournal journal;
   private final Progress progress;
-  private final List<List<RowSpool.Change>> batch = new ArrayList<>();
-  private long batchBytes;
+  private final List<List<RowSpool.Change>> unwritten = new ArrayList<>();
+  private int underWay; // so many of them
+  private int added; // since the last flush
+  private long addedBytes;
   private long written;
 
   RowLoading(RunningMember to, Rows table, String file, ImportJournal journal, Progress progress) {
@@ -49,6 +54,7 @@ final class RowLoading {
                 e instanceof ConflictException
                     || e instanceof DuplicateKeyException
                     || e instanceof FieldException);
+    this.steps = new StepQueue(loop);
     this.table = table;
     this.file = file;
     this.journal = journal;
@@ -67,57 +73,73 @@ final class RowLoading {
 
   /** Adds rows that are written together. */
   void add(List<RowSpool.Change> group) {
-    batch.add(group);
-    batchBytes += bytesOf(group);
-    if (batch.size() == BATCH_ROWS || batchBytes > BATCH_BYTES) {
-      flush();
+    unwritten.add(group);
+    addedBytes += bytesOf(group);
+    if (++added == BATCH_ROWS || addedBytes > BATCH_BYTES) {
+      flush(false);
     }
   }
 
   /** Follows the last row. */
   void finish() {
-    flush();
+    flush(true);
     loop.finished();
   }
 
-  private void flush() {
-    for (int done = 0; done < batch.size(); ) {
-      done += write(batch.subList(done, batch.size()));
-    }
-    batch.clear();
-    batchBytes = 0;
+  @Override
+  public void close() {
+    steps.close();
   }
 
   /* The loop halves a step that one of its rows has failed, which finds the line at fault. */
-  private int write(List<List<RowSpool.Change>> groups) {
+  private void flush(boolean isLast) {
+    added = 0;
+    addedBytes = 0;
     try {
-      long now = to.millis();
-      List<List<RowSpool.Change>> done =
-          loop.commit((tx, step) -> {
-            journal.begin(tx);
-            List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
-            List<RowSpool.Change> rows = part.stream().flatMap(List::stream).toList();
-            checkUnchanged(tx, rows.stream().filter(row -> row.expected() != 0).toList());
-            var fields = rows.stream().map(RowSpool.Change::fields).toList();
-            journal.add(
-                tx,
-                fields.stream().map(table::storeKeyOf).toList(),
-                () -> table.putAll(tx, fields, i -> expiry(rows.get(i).expireAt(), now)));
-            return part;
-          });
-      written += done.stream().mapToInt(List::size).sum();
-      progress.reached(written);
-      return done.size();
+      while (unwritten.size() > underWay || (isLast && underWay > 0)) {
+        List<List<RowSpool.Change>> next =
+            List.copyOf(unwritten.subList(underWay, unwritten.size()));
+        long now = to.millis();
+        underWay = 0;
+        if (next.isEmpty()) {
+          boolean _ = steps.finish();
+        } else if (steps.add(
+            (tx, step) -> write(tx, step, next, now), done -> drop(done) == next.size())) {
+          underWay = next.size();
+        }
+      }
     } catch (ConflictException
         | InvalidArgumentException
         | DuplicateKeyException
         | FieldException e) {
       throw new KvException(
           Shown.sentence(
-              new Place(file, groups.get(0).get(0).line())
+              new Place(file, unwritten.getFirst().getFirst().line())
                   .describe(String.valueOf(e.getMessage()))),
           e);
     }
+  }
+
+  /* Returns the groups that had room. */
+  private List<List<RowSpool.Change>> write(
+      Transaction tx, Step step, List<List<RowSpool.Change>> groups, long now) {
+    List<List<RowSpool.Change>> part = step.admit(groups, RowLoading::bytesOf);
+    List<RowSpool.Change> rows = part.stream().flatMap(List::stream).toList();
+    checkUnchanged(tx, rows.stream().filter(row -> row.expected() != 0).toList());
+    var fields = rows.stream().map(RowSpool.Change::fields).toList();
+    journal.record(
+        tx,
+        step,
+        fields.stream().map(table::storeKeyOf).toList(),
+        () -> table.putAll(tx, fields, i -> expiry(rows.get(i).expireAt(), now)));
+    return part;
+  }
+
+  private int drop(List<List<RowSpool.Change>> done) {
+    unwritten.subList(0, done.size()).clear();
+    written += done.stream().mapToInt(List::size).sum();
+    progress.reached(written);
+    return done.size();
   }
 
   /* The service may have written since the check. */

@@ -19,14 +19,18 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lays the rows of a table out in a file, with one column for each field. One thread. */
 interface RowOutput {
 
-  /** Adds a row, and the cells that follow its fields; an empty one is null. */
-  void add(Rows.Row row, List<String> extra) throws IOException;
+  /** A row, and the cells that follow its fields; an empty one is null. */
+  record Line(Rows.Row row, List<String> extra) {}
+
+  /** Does as much of the work for these rows as any thread can do. */
+  CellOutput.Part layOut(Stream<Line> lines) throws IOException;
 
   /** Follows the last row, and returns what a user of the file should know. */
   List<String> finish() throws IOException;
@@ -46,13 +50,18 @@ interface RowOutput {
 
   record Lines(Writer out, List<String> extraNames) implements RowOutput {
     @Override
-    public void add(Rows.Row row, List<String> extra) throws IOException {
-      Map<String, @Nullable Object> fields = new LinkedHashMap<>(row.fields());
+    public CellOutput.Part layOut(Stream<Line> lines) {
+      String text = lines.map(this::textOf).collect(Collectors.joining());
+      return () -> out.write(text);
+    }
+
+    private String textOf(Line line) {
+      Map<String, @Nullable Object> fields = new LinkedHashMap<>(line.row().fields());
+      List<String> extra = line.extra();
       for (int i = 0; i < extra.size(); i++) {
         fields.put(extraNames.get(i), extra.get(i).isEmpty() ? null : extra.get(i));
       }
-      out.write(Shown.json(Json.text(fields)));
-      out.write('\n');
+      return Shown.json(Json.text(fields)) + '\n';
     }
 
     @Override
@@ -64,7 +73,11 @@ interface RowOutput {
 
   record Cells(CellOutput out, String key, List<Column> columns) implements RowOutput {
     @Override
-    public void add(Rows.Row row, List<String> extra) throws IOException {
+    public CellOutput.Part layOut(Stream<Line> lines) throws IOException {
+      return out.layOut(lines.map(line -> cellsOf(line.row(), line.extra())));
+    }
+
+    private CellOutput.Row cellsOf(Rows.Row row, List<String> extra) {
       List<Object> cells = new ArrayList<>();
       for (Column column : columns) {
         Object value = column.get(row.fields());
@@ -77,7 +90,7 @@ interface RowOutput {
         }
       }
       cells.addAll(extra);
-      out.row(cells, () -> "row " + Place.quoted(row.keyText()));
+      return new CellOutput.Row(cells, () -> "row " + Place.quoted(row.keyText()));
     }
 
     @Override

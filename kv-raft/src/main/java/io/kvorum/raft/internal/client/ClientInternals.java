@@ -14,6 +14,7 @@ import io.kvorum.raft.internal.group.health.TimeObservers;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /** The internals of a {@link KvClient}, and so of every wrapper around it. */
@@ -90,6 +91,11 @@ record ClientInternals(
   @Override
   public Object owner() {
     return threads.owner;
+  }
+
+  @Override
+  public Executor background() {
+    return threads.background();
   }
 
   @Override

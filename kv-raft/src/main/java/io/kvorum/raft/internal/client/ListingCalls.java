@@ -50,12 +50,15 @@ record ListingCalls(KvClient client, Router router, TimeObservers times) impleme
   }
 
   @Override
+  public boolean isInBody() {
+    return StoreReads.isInBody(router.storeId());
+  }
+
+  @Override
   public @Nullable Narrow narrowSnapshotOf(
       KeyRange scope, List<KeyRange> keys, ReadOptions options) {
     Deadline deadline = client.check(keys.get(0), options);
-    if (!router.group().isLocal()
-        || !ReadKind.of(options).isNewest()
-        || StoreReads.isInBody(router.storeId())) {
+    if (!router.group().isLocal() || !ReadKind.of(options).isNewest() || isInBody()) {
       return null;
     }
     return router.read(

@@ -12,6 +12,8 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.Aside;
+import io.kvorum.api.internal.KeyPages;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.records.SchemaException;
@@ -33,6 +35,8 @@ public final class Backfill {
    * under one parent key for ever. Commit timestamps cannot tell those inserts from edited old rows.
    *
    * Leading rows that are about to expire are postponed to the end, when they are gone or renewed.
+   *
+   * The action runs in the caller's thread. Another thread meanwhile reads the rows of the next step.
    */
 
   private static final int STEP_ROWS = 500;
@@ -47,7 +51,12 @@ public final class Backfill {
    * @param next the first key that is not listed; null at the end of the range
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Listed(BackfillState from, List<byte[]> keys, byte @Nullable [] next) {}
+  private record Listed(BackfillState from, List<byte[]> keys, byte @Nullable [] next) {
+    /** For a state with the same ranges as the one that it was listed for. */
+    Listed in(BackfillState state) {
+      return new Listed(new BackfillState(state.rows(), from.rest(), state.marks()), keys, next);
+    }
+  }
 
   private record Outcome(BackfillState state, long rows) {}
 
@@ -76,13 +85,21 @@ public final class Backfill {
   /** Returns the number of rows that this call has handled. */
   public long run() {
     long rows = 0;
+    Listed ahead = null;
     for (BackfillState state = begin(); !state.isComplete(); ) {
       BackfillState expected = state;
-      Outcome outcome = commit(expected, loop.read(() -> list(expected)));
-      state = outcome.state();
-      rows += outcome.rows();
+      Listed listed = ahead != null ? ahead : loop.read(() -> list(expected));
+      BackfillState guess = listed.from().advanced(0, listed.next());
+      try (Aside<Listed> next =
+          guess.isComplete() ? null : Aside.begin(table.kv, () -> loop.read(() -> fetch(guess)))) {
+        Outcome outcome = commit(expected, listed);
+        state = outcome.state();
+        rows += outcome.rows();
+        ahead = next != null && state.rest().equals(guess.rest()) ? next.end().in(state) : null;
+      }
       if (!state.follows(expected)) {
         snapshot = null; // the backfill has begun again, perhaps on other rows
+        ahead = null;
       }
     }
     loop.finished();
@@ -130,6 +147,18 @@ public final class Backfill {
     BackfillState from = lasting == null ? state : state.postponedBefore(lasting);
     RowScan.Page page = firstPage(from.rest().get(0));
     return new Listed(from, page.rows().stream().map(KeyValue::key).toList(), page.next());
+  }
+
+  /* At a node, the step then finds its rows in the store's cache. */
+  private Listed fetch(BackfillState state) {
+    Listed listed = list(state);
+    List<byte[]> keys = listed.keys();
+    var _ =
+        table.kv.transact(tx -> {
+          boolean isLocal = !keys.isEmpty() && !tx.internals().needsRequest(keys.getFirst());
+          return isLocal ? KeyPages.first(tx, keys, true).size() : 0;
+        });
+    return listed;
   }
 
   private RowScan.Page firstPage(KeyRange range) {

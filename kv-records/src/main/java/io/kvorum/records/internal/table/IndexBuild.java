@@ -8,6 +8,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.internal.Step;
 import io.kvorum.api.internal.StepLoop;
+import io.kvorum.api.internal.StepQueue;
 import io.kvorum.records.SchemaException;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.RowCodec;
@@ -28,11 +29,14 @@ final class IndexBuild {
    *
    * The build postpones leading rows that are about to expire, and works on the later rows. Only
    * this process knows of that work: the stored progress never passes a postponed row.
+   *
+   * A step's body runs while the step before it commits. Both would conflict on the progress, so then
+   * only every other step stores it.
    */
 
   // Steps grow with the rows that are done, because only a long build gains from large ones.
   private static final int FIRST_ROWS = 500;
-  private static final int STEP_ROWS = 2_000;
+  private static final int STEP_ROWS = 1_000;
 
   /**
    * The rows of a step.
@@ -54,6 +58,16 @@ final class IndexBuild {
       byte[] end = KeyRange.only(rows.get(rows.size() - 1).key()).end();
       return new Listed(rest, part, KeyRange.of(rows.get(0).key(), end), page.next());
     }
+
+    /** The ranges that are left when its part goes on at a key; null for the end of the part. */
+    List<KeyRange> restFrom(byte @Nullable [] key) {
+      List<KeyRange> left = new ArrayList<>(rest);
+      KeyRange own = left.remove(part);
+      if (key != null) {
+        left.add(part, KeyRange.of(key, own.end()));
+      }
+      return left;
+    }
   }
 
   /**
@@ -73,7 +87,8 @@ final class IndexBuild {
   private final RowScan scan;
   private final KeyRange rows;
   private final StepLoop loop;
-  private boolean mayChangeRows;
+  private Outcome last = new Outcome(null, List.of(), null);
+  private volatile boolean mayChangeRows;
   private long rowsDone;
 
   IndexBuild(RowStore table, Index index, RowCodec<?> codec) {
@@ -88,22 +103,45 @@ final class IndexBuild {
 
   /** Returns when the index is ready. */
   void run() {
-    Outcome last = startingAt(loop.read(() -> table.kv.get(index.progressKey())));
-    while (!last.rest().isEmpty()) {
-      Outcome before = last;
-      Listed listed = loop.read(() -> list(before.rest()));
-      last = loop.commit((tx, room) -> step(tx, room, before.progress(), listed));
-      BuildStep step = last.step();
-      if (step == null) {
-        continue;
-      }
-      rowsDone += step.rows();
-      if (step.wantsToChangeRows()) {
-        new BuildCheck(table, index, codec).run(rows);
-        mayChangeRows = true;
+    last = startingAt(loop.read(() -> table.kv.get(index.progressKey())));
+    try (StepQueue steps = new StepQueue(loop)) {
+      boolean isStoring = false; // whether a step under way stores the progress
+      for (Outcome planned = last; !planned.rest().isEmpty(); ) {
+        Outcome before = planned;
+        Listed listed = loop.read(() -> list(before.rest()));
+        List<KeyRange> rest = listed.restFrom(listed.next());
+        boolean stores = !isStoring || rest.isEmpty();
+        boolean isUnderWay =
+            steps.add(
+                (tx, room) -> step(tx, room, before.progress(), listed, stores),
+                done -> advance(done) && done.rest().equals(rest));
+        if (isUnderWay && rest.isEmpty()) {
+          boolean _ = steps.finish();
+          isUnderWay = false;
+        }
+        isStoring = isUnderWay && stores;
+        planned =
+            isUnderWay
+                ? new Outcome(stores ? rest.getFirst().start() : before.progress(), rest, null)
+                : last;
       }
     }
     loop.finished();
+  }
+
+  /* False if another process has made the step. */
+  private boolean advance(Outcome done) {
+    last = done;
+    BuildStep step = done.step();
+    if (step == null) {
+      return false;
+    }
+    rowsDone += step.rows();
+    if (step.wantsToChangeRows()) {
+      new BuildCheck(table, index, codec).run(rows);
+      mayChangeRows = true;
+    }
+    return true;
   }
 
   private Outcome startingAt(byte @Nullable [] progress) {
@@ -127,7 +165,8 @@ final class IndexBuild {
     return Listed.of(parts, part, scan.page(parts.get(part), maxRows));
   }
 
-  private Outcome step(Transaction tx, Step room, byte @Nullable [] expected, Listed listed) {
+  private Outcome step(
+      Transaction tx, Step room, byte @Nullable [] expected, Listed listed, boolean stores) {
     Schema schema = table.schema.read(tx);
     Index current = schema.indexes.get(index.name());
     if (current == null || !current.id().equals(index.id())) {
@@ -136,19 +175,17 @@ final class IndexBuild {
     } else if (current.isReady()) {
       return new Outcome(null, List.of(), null);
     }
-    byte[] progress = tx.get(index.progressKey());
+    byte[] progress = stores ? tx.get(index.progressKey()) : expected;
     if (!Arrays.equals(progress, expected)) {
       return startingAt(progress);
     }
     BuildStep step = new BuildStep(table, tx, schema, index, codec, mayChangeRows);
     byte[] reached = indexRows(tx, room, step, listed);
     step.writeEntries();
-    List<KeyRange> rest = new ArrayList<>(listed.rest());
-    KeyRange part = rest.remove(listed.part());
-    if (reached != null) {
-      rest.add(listed.part(), KeyRange.of(reached, part.end()));
-    }
-    if (rest.isEmpty()) {
+    List<KeyRange> rest = listed.restFrom(reached);
+    if (!stores) {
+      return new Outcome(expected, rest, step);
+    } else if (rest.isEmpty()) {
       tx.delete(index.progressKey());
       table.schema.change(tx, changed -> changed.indexes.put(index.name(), index.ready()));
       return new Outcome(null, rest, step);

@@ -44,7 +44,7 @@
  * <p>A row has a set of entries in each index, and a write changes only the difference between the
  * old and the new set ({@code RowChange}). One {@code []} for each index avoids a product of lists.
  * The limit on a row's entries keeps its write within one transaction. A step of a build ends after
- * about 2,000 entries.
+ * 1,000 rows, or about 2,000 entries.
  *
  * <p>{@code lower()} has its own table of letters. With the JDK's table, two instances on different
  * JDKs could compute different entries for one row, and one would never delete those of the other.

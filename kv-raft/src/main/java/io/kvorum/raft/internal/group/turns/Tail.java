@@ -496,6 +496,7 @@ public final class Tail {
   }
 
   private boolean add(PendingRequest request) {
+    added += 1 + request.changes.size() / 32; // a long request costs as much as several
     if (!mayHold(request.bytes)) {
       return false;
     }
@@ -506,7 +507,6 @@ public final class Tail {
     if (bytes + request.bytes > MAX_BYTES) {
       return false;
     }
-    added++;
     uses += request.transaction.assumed().isEmpty() ? 0 : 1;
     byId.put(request.id, request);
     bytes += request.bytes;

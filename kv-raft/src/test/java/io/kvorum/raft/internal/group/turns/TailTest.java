@@ -307,6 +307,21 @@ final class TailTest {
   }
 
   @Test
+  void aFewLongRequestsDoNotPayEither() {
+    List<Mutation> writes =
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> write(new byte[] {(byte) i, (byte) (i >> 8)}, 1))
+            .toList();
+    for (int i = 0; i < 20; i++) {
+      carryOut(2 + i, once(new Request.Write(writes)), new Outcome.Committed(11 + i));
+    }
+
+    clock.advance(Duration.ofNanos(Upkeep.PERIOD_NANOS));
+
+    assertThat(tail.isKept()).isFalse();
+  }
+
+  @Test
   void aRequestThatIsTooLongForTheTailIsStillJudged() {
     Mutation large = Mutation.put(B, new byte[Tail.MAX_REQUEST_BYTES]);
     assertThat(tail.enter(reads(A, large), true)).isNull();
