@@ -344,7 +344,7 @@ public final class KvListing<T> {
    * retention; use pages for such work. The timeout bounds each step, and an interrupt ends a long
    * stream: it hands out one more item unless it must wait, and then throws {@link
    * UnavailableException} if the flag is still set. The stream does not split, so a parallel one
-   * reads in its caller's thread too.
+   * runs in its caller's thread too. Outside a transaction, a long stream reads a page ahead.
    */
   public Stream<T> stream() {
     ListingScan scan =

@@ -14,7 +14,6 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -60,8 +59,6 @@ class CallStepsTest {
                   case "withOneDeadline" -> store(" of one call");
                   case "internals", "listingReads" -> proxy;
                   case "snapshotOf" -> 1L;
-                  case "isInBody" -> false;
-                  case "background" -> (Executor) Runnable::run;
                   case "guards" -> List.of();
                   case "openCursor" -> cursor((KeyRange) arguments[0]);
                   case "update" -> {

@@ -4,6 +4,7 @@ package io.kvorum.api.internal;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.api.internal.call.Undeclared;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * interrupt of the waiting call reaches the part, and stays set.
  */
 public final class Aside<T extends @Nullable Object> implements AutoCloseable {
+
+  private static final ScopedValue<Boolean> IS_ASIDE = ScopedValue.newInstance();
 
   private final Supplier<T> part;
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -32,8 +35,30 @@ public final class Aside<T extends @Nullable Object> implements AutoCloseable {
     threads.execute(this::runAside);
   }
 
+  /** Whether a part that uses this store can run in another thread. */
+  public static boolean isPossibleOn(ReplicatedKv kv) {
+    return StoreInternals.of(kv).backgroundFor(kv) != null;
+  }
+
   public static <T extends @Nullable Object> Aside<T> begin(ReplicatedKv kv, Supplier<T> part) {
-    return new Aside<>(StoreInternals.of(kv).background(), part);
+    Executor threads = StoreInternals.of(kv).backgroundFor(kv);
+    return new Aside<>(threads == null ? _ -> {} : threads, part);
+  }
+
+  /**
+   * Call this before code of a user, which may need its caller's locks or thread-locals.
+   *
+   * @throws CancellationException in a node's thread; the call is to repeat the part in its own
+   */
+  public static void beforeUserCode() {
+    if (IS_ASIDE.isBound()) {
+      throw new CancellationException("the part needs the thread of its call");
+    }
+  }
+
+  /** Whether {@link #end} has nothing left to do. */
+  public boolean hasEnded() {
+    return ended.getCount() == 0;
   }
 
   /** Returns or throws as the part has. If no thread has begun the part, this one runs it. */
@@ -83,7 +108,7 @@ public final class Aside<T extends @Nullable Object> implements AutoCloseable {
       return;
     }
     try {
-      T result = part.get();
+      T result = ScopedValue.where(IS_ASIDE, true).call(part::get);
       outcome = () -> result;
     } catch (Throwable e) {
       outcome = () -> Undeclared.raise(e);

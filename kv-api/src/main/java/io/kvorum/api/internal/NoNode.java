@@ -7,7 +7,6 @@ import io.kvorum.api.internal.time.SkippedTime;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.concurrent.Executor;
 
 /** Stands behind a mock of a store, as a closed node would. So beans can be created on the mock. */
 final class NoNode {
@@ -24,13 +23,12 @@ final class NoNode {
               case "isClosedForGood", "hasStopped" -> true;
               case "callTimeout" -> Duration.ZERO;
               case "classLoader" -> type.getClassLoader();
-              case "background" -> (Executor) _ -> {}; // the caller does the work
               case "leaseLog" -> closed(LeaseLog.class);
               case "skippedTime" -> new SkippedTime();
               case "owners" -> closed(Owners.class);
               case "isAdmitted" -> true;
               case "keepsScale" -> false;
-              case "admit", "checkRemovable" -> null;
+              case "admit", "checkRemovable", "backgroundFor" -> null;
               case "owner", "toString" -> "no node";
               case "equals" -> self == arguments[0];
               case "hashCode" -> System.identityHashCode(self);

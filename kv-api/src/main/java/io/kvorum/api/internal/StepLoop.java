@@ -167,6 +167,10 @@ public final class StepLoop {
     }
   }
 
+  boolean canOverlap() {
+    return Aside.isPossibleOn(kv);
+  }
+
   <T extends @Nullable Object> Begun<T> begin(BiFunction<Transaction, Step, T> body) {
     return new Begun<>(body);
   }
@@ -225,10 +229,11 @@ public final class StepLoop {
           return result;
         }
       } catch (RuntimeException e) {
-        if (attempt.step == null || attempt.result != null) { // not of the body
+        if (e instanceof TryLaterException || attempt.result != null) { // not of the body
           throw e;
         }
       }
+      attempt.runs = 0;
       return kv.transact(attempt);
     }
 

@@ -5,6 +5,7 @@ import io.kvorum.api.Transaction;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,14 +34,14 @@ public final class StepQueue implements AutoCloseable {
   /**
    * Begins a step, and ends the one before it. Throws as {@link StepLoop#commit}, for either.
    *
-   * @param body may run in another thread
+   * @param body may run in another thread, see {@link Aside#beforeUserCode}
    * @param done is called in this thread once the step has committed, and tells whether it has gone
    *     as planned
    * @return whether this step is under way. If not, none is: it is done, or was dropped
    */
   public <T extends @Nullable Object> boolean add(
       BiFunction<Transaction, Step, T> body, Predicate<T> done) {
-    if (underWay == null && asPlanned < STEPS_ALONE) {
+    if (underWay == null && (asPlanned < STEPS_ALONE || !loop.canOverlap())) {
       boolean _ = count(done.test(loop.commit(body)));
       return false;
     }
@@ -55,6 +56,16 @@ public final class StepQueue implements AutoCloseable {
       if (underWay == null) {
         step.close();
       }
+    }
+  }
+
+  /** As {@link StepLoop#read}. If it fails, a failure of the step under way says more. */
+  public <T extends @Nullable Object> T read(Supplier<T> read) {
+    try {
+      return loop.read(read);
+    } catch (RuntimeException e) {
+      boolean _ = finish();
+      throw e;
     }
   }
 

@@ -8,6 +8,7 @@ import io.kvorum.api.internal.lock.LeaseLog;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All that Kvorum's modules ask of a node or client beyond {@link ReplicatedKv}. It is no store
@@ -32,8 +33,8 @@ public interface StoreInternals extends ReadCounts {
   /** The context class loader of the threads of its node or client. */
   ClassLoader classLoader();
 
-  /** Threads for work that may wait, see {@link Aside}. */
-  Executor background();
+  /** Threads for an {@link Aside}; null if the store is a wrapper, which may be user code. */
+  @Nullable Executor backgroundFor(ReplicatedKv store);
 
   /** The reads of the disk by this node's replica of the first or only group. */
   DiskReads diskReads();

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.whole;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.cli.Kv;
 import io.kvorum.records.Table;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +19,7 @@ public final class KvorumPurchases implements Purchases {
 
   private static final String NAME = "purchases";
   private static final String ADDED = "by-email";
+  private static final Duration LONGEST_COMMAND = Duration.ofMinutes(30);
 
   private final ReplicatedKv kv;
   private final String address;
@@ -67,10 +67,15 @@ public final class KvorumPurchases implements Purchases {
     ProcessBuilder command = new ProcessBuilder(java, "-cp", classes, Kv.class.getName());
     command.command().addAll(List.of("tables", verb, "--at", address, NAME, file.toString()));
     try {
-      Process process = command.redirectErrorStream(true).start();
-      String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-      if (process.waitFor() != 0) {
-        throw new IllegalStateException("kv tables " + verb + " has failed: " + output);
+      Path output = folder.resolve("kv-tables.log");
+      Process process = command.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+      try {
+        if (!process.waitFor(LONGEST_COMMAND) || process.exitValue() != 0) {
+          throw new IllegalStateException(
+              "kv tables " + verb + " has failed or hangs: " + Files.readString(output));
+        }
+      } finally {
+        process.destroyForcibly();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

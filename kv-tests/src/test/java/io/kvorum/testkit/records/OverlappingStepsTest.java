@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
@@ -23,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -38,7 +41,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("gate")
 @Timeout(120)
 final class OverlappingStepsTest {
-  record Row(int id, int time, String name) {}
+  private static final Set<Thread> CONSTRUCTING = ConcurrentHashMap.newKeySet();
+
+  record Row(int id, int time, String name) {
+    Row {
+      CONSTRUCTING.add(Thread.currentThread());
+    }
+  }
 
   private static final int ROWS = 8_000;
 
@@ -232,6 +241,51 @@ final class OverlappingStepsTest {
     List<Row> left = rows.stream().filter(row -> row.time() >= ROWS - 100).toList();
     assertThat(table.entries().stream().map(KvEntry::getValue)).containsExactlyElementsOf(left);
     assertThat(table.entriesBy("by-time").count()).isEqualTo(100);
+  }
+
+  @Test
+  void aLongBuildCallsTheConstructorOnlyInItsOwnThreadAlsoBesideAWriter() {
+    var _ = fill();
+    byte[] key = kv.scan(KeyRange.prefix(Instances.bytes("rows/row/")), ROWS).getLast().key();
+    AtomicBoolean isBuilt = new AtomicBoolean();
+    var writer =
+        CompletableFuture.runAsync(() -> {
+          String row = new String(Objects.requireNonNull(kv.get(key)), UTF_8);
+          for (int i = 0; !isBuilt.get(); i++) { // the same row in other bytes
+            kv.put(key, Instances.bytes(row + " ".repeat(i % 100)));
+          }
+        });
+    CONSTRUCTING.clear();
+
+    Table<Integer, Row> table;
+    try {
+      table = table().index("by-name", "name").open(kv);
+    } finally {
+      isBuilt.set(true);
+    }
+
+    writer.join();
+    assertThat(CONSTRUCTING).containsExactly(Thread.currentThread());
+    assertThat(table.entriesBy("by-name").count()).isEqualTo(ROWS);
+  }
+
+  @Test
+  void aWrapperIsCalledOnlyInItsCallersThread() {
+    var _ = fill();
+    Set<Thread> calling = ConcurrentHashMap.newKeySet();
+    ReplicatedKv wrapped =
+        Instances.through(
+            kv,
+            (_, store) -> {
+              calling.add(Thread.currentThread());
+              return store.call();
+            });
+    Table<Integer, Row> table = table().index("by-name", "name").open(wrapped);
+
+    assertThat(table.backfill("nothing", (_, _) -> {})).isEqualTo(ROWS);
+    assertThat(table.entries().stream().toList()).hasSize(ROWS);
+    assertThat(table.entries().removeAll()).isEqualTo(ROWS);
+    assertThat(calling).containsExactly(Thread.currentThread());
   }
 
   @Test

@@ -49,7 +49,7 @@ public final class EntryPages {
   private @Nullable KeyRange rest;
   private int pages;
   private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
-  private @Nullable Aside<@Nullable Page> ahead;
+  private @Nullable Aside<Page> ahead;
 
   public EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse, ReadOptions options) {
     this.kv = kv;
@@ -65,15 +65,13 @@ public final class EntryPages {
 
   private @Nullable KeyValue nextEntry() {
     if (!page.hasNext() && rest != null) {
-      Aside<@Nullable Page> begun = ahead;
-      ahead = null;
-      Page known = begun == null || isInBody() ? null : begun.end();
+      Page known = takeAhead();
       Page next = known != null ? known : read(rest, pages == 0 ? FIRST_ENTRIES : PAGE_ENTRIES);
       page = next.entries().iterator();
       KeyRange later = next.rest();
       rest = later;
-      if (++pages >= PAGES_ALONE && later != null && !isInBody()) {
-        ahead = Aside.begin(kv, () -> readAhead(later));
+      if (++pages >= PAGES_ALONE && later != null && Aside.isPossibleOn(kv) && !isInBody()) {
+        ahead = Aside.begin(kv, () -> read(later, PAGE_ENTRIES));
       }
     }
     return page.hasNext() ? page.next() : null;
@@ -83,12 +81,21 @@ public final class EntryPages {
     return StoreInternals.of(kv).listingReads().isInBody();
   }
 
-  /* Null after a failure, which may be over when the stream gets there. */
-  private @Nullable Page readAhead(KeyRange range) {
-    try {
-      return read(range, PAGE_ENTRIES);
-    } catch (KvException | IllegalStateException e) {
+  /* Null if the page is still to be read. A failure from before this call may be over. */
+  private @Nullable Page takeAhead() {
+    Aside<Page> begun = ahead;
+    ahead = null;
+    if (begun == null || isInBody()) {
       return null;
+    }
+    boolean hadEnded = begun.hasEnded();
+    try {
+      return begun.end();
+    } catch (KvException e) {
+      if (hadEnded) {
+        return null;
+      }
+      throw e;
     }
   }
 

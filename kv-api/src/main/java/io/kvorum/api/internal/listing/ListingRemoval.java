@@ -84,7 +84,7 @@ public record ListingRemoval(
       int underWay = 0; // so many of the listed keys
       do { // also without keys: a guard, or a body around this call, refuses the transaction
         int passed = underWay;
-        List<KeyValue> next = loop.read(() -> listed.peek(passed, loop.size()));
+        List<KeyValue> next = steps.read(() -> listed.peek(passed, loop.size()));
         underWay = 0;
         if (passed > 0 && next.isEmpty()) {
           boolean _ = steps.finish();

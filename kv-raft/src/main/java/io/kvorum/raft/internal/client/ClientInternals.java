@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.DiskReads;
 import io.kvorum.api.internal.ListingReads;
 import io.kvorum.api.internal.Owners;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The internals of a {@link KvClient}, and so of every wrapper around it. */
 record ClientInternals(
@@ -94,8 +96,8 @@ record ClientInternals(
   }
 
   @Override
-  public Executor background() {
-    return threads.background();
+  public @Nullable Executor backgroundFor(ReplicatedKv store) {
+    return store instanceof KvClient ? threads.background() : null;
   }
 
   @Override

@@ -51,12 +51,9 @@ public final class Backfill {
    * @param next the first key that is not listed; null at the end of the range
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Listed(BackfillState from, List<byte[]> keys, byte @Nullable [] next) {
-    /** For a state with the same ranges as the one that it was listed for. */
-    Listed in(BackfillState state) {
-      return new Listed(new BackfillState(state.rows(), from.rest(), state.marks()), keys, next);
-    }
-  }
+  private record Listed(BackfillState from, List<byte[]> keys, byte @Nullable [] next) {}
+
+  private record Fetched(KeyRange range, RowScan.Page page) {}
 
   private record Outcome(BackfillState state, long rows) {}
 
@@ -70,6 +67,8 @@ public final class Backfill {
 
   /** Taken after the backfill has begun, so it has each row that exists throughout. */
   private @Nullable ReadOptions snapshot;
+
+  private @Nullable Fetched ahead; // at that snapshot
 
   /** The action gets each row with its key in the store. */
   public Backfill(RowStore table, String name, BiConsumer<Transaction, KeyValue> action) {
@@ -85,18 +84,16 @@ public final class Backfill {
   /** Returns the number of rows that this call has handled. */
   public long run() {
     long rows = 0;
-    Listed ahead = null;
     for (BackfillState state = begin(); !state.isComplete(); ) {
       BackfillState expected = state;
-      Listed listed = ahead != null ? ahead : loop.read(() -> list(expected));
-      BackfillState guess = listed.from().advanced(0, listed.next());
-      try (Aside<Listed> next =
-          guess.isComplete() ? null : Aside.begin(table.kv, () -> loop.read(() -> fetch(guess)))) {
-        Outcome outcome = commit(expected, listed);
-        state = outcome.state();
-        rows += outcome.rows();
-        ahead = next != null && state.rest().equals(guess.rest()) ? next.end().in(state) : null;
+      Listed listed = loop.read(() -> list(expected));
+      Outcome outcome;
+      try (Aside<@Nullable Fetched> next = fetchBehind(listed)) {
+        outcome = commit(expected, listed);
+        ahead = next == null ? null : next.end();
       }
+      state = outcome.state();
+      rows += outcome.rows();
       if (!state.follows(expected)) {
         snapshot = null; // the backfill has begun again, perhaps on other rows
         ahead = null;
@@ -149,19 +146,35 @@ public final class Backfill {
     return new Listed(from, page.rows().stream().map(KeyValue::key).toList(), page.next());
   }
 
+  private @Nullable Aside<@Nullable Fetched> fetchBehind(Listed listed) {
+    ReadOptions at = snapshot;
+    if (at == null || listed.next() == null || !Aside.isPossibleOn(table.kv)) {
+      return null;
+    }
+    KeyRange range = KeyRange.of(listed.next(), listed.from().rest().getFirst().end());
+    return Aside.<@Nullable Fetched>begin(table.kv, () -> fetch(range, at));
+  }
+
   /* At a node, the step then finds its rows in the store's cache. */
-  private Listed fetch(BackfillState state) {
-    Listed listed = list(state);
-    List<byte[]> keys = listed.keys();
-    var _ =
-        table.kv.transact(tx -> {
-          boolean isLocal = !keys.isEmpty() && !tx.internals().needsRequest(keys.getFirst());
-          return isLocal ? KeyPages.first(tx, keys, true).size() : 0;
-        });
-    return listed;
+  private @Nullable Fetched fetch(KeyRange range, ReadOptions at) {
+    try {
+      RowScan.Page page = scan.page(range, loop.size(), at);
+      List<byte[]> keys = page.rows().stream().map(KeyValue::key).toList();
+      return table.kv.transact(tx -> {
+        if (!keys.isEmpty() && !tx.internals().needsRequest(keys.getFirst())) {
+          var _ = KeyPages.first(tx, keys, true);
+        }
+        return new Fetched(range, page);
+      });
+    } catch (KvException e) {
+      return null; // the next step reads for itself, and reports that
+    }
   }
 
   private RowScan.Page firstPage(KeyRange range) {
+    if (ahead != null && ahead.range().equals(range)) {
+      return ahead.page();
+    }
     if (snapshot != null) {
       try {
         return scan.page(range, loop.size(), snapshot);

@@ -4,6 +4,7 @@ package io.kvorum.records.internal.table;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.Aside;
 import io.kvorum.records.internal.Expiry;
 import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.ValuesByKey;
@@ -64,6 +65,17 @@ final class BuildStep {
     return wantsToChangeRows;
   }
 
+  /** As {@link #add(KeyValue)}, without the record's constructor if the row is known. */
+  boolean add(KeyValue row, PlainRows plain) {
+    Set<Index.Entry> known = plain.entriesOf(row, schema);
+    if (known == null) {
+      Aside.beforeUserCode();
+      return add(row);
+    }
+    note(row, known);
+    return true;
+  }
+
   /** Fills the gaps of a row, and notes its entries. False if that is not allowed. */
   boolean add(KeyValue row) {
     byte[] primaryKey = table.primaryKey(row.key());
@@ -84,15 +96,20 @@ final class BuildStep {
       needed = index.entriesOf(schema.row, replacement, primaryKey);
       bytes += Json.heapOf(replacement);
       for (Index any : schema.indexes.values()) {
-        count(any.entriesOf(schema.row, stored, primaryKey), primaryKey);
-        count(any.entriesOf(schema.row, replacement, primaryKey), primaryKey);
+        bytes += bytesOf(any.entriesOf(schema.row, stored, primaryKey), primaryKey);
+        bytes += bytesOf(any.entriesOf(schema.row, replacement, primaryKey), primaryKey);
       }
     }
+    note(row, needed);
+    return true;
+  }
+
+  private void note(KeyValue row, Set<Index.Entry> needed) {
+    byte[] primaryKey = table.primaryKey(row.key());
     table.checkLimits(index, Index.excess(needed, primaryKey), primaryKey);
-    count(needed, primaryKey);
+    bytes += bytesOf(needed, primaryKey);
     rowKeys.add(row.key());
     entries.add(needed);
-    return true;
   }
 
   /**
@@ -125,9 +142,11 @@ final class BuildStep {
     }
   }
 
-  private void count(Set<Index.Entry> some, byte[] primaryKey) {
+  static long bytesOf(Set<Index.Entry> some, byte[] primaryKey) {
+    long sum = 0;
     for (Index.Entry entry : some) {
-      bytes += Math.max(MIN_ENTRY_BYTES, entry.key().length + primaryKey.length);
+      sum += Math.max(MIN_ENTRY_BYTES, entry.key().length + primaryKey.length);
     }
+    return sum;
   }
 }

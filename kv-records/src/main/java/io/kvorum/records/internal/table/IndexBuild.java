@@ -48,15 +48,20 @@ final class IndexBuild {
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Listed(
-      List<KeyRange> rest, int part, @Nullable KeyRange rows, byte @Nullable [] next) {
-    static Listed of(List<KeyRange> rest, int part, RowScan.Page page) {
+      List<KeyRange> rest,
+      int part,
+      @Nullable KeyRange rows,
+      byte @Nullable [] next,
+      PlainRows plain) {
+    static Listed of(List<KeyRange> rest, int part, RowScan.Page page, ComputedFields computed) {
       List<KeyValue> rows = page.rows();
+      PlainRows plain = PlainRows.of(rows, computed);
       if (rows.isEmpty()) {
-        return new Listed(rest, part, null, null);
+        return new Listed(rest, part, null, null, plain);
       }
       rows.forEach(KeyValue::value); // refuses a large value, which no table has written
       byte[] end = KeyRange.only(rows.get(rows.size() - 1).key()).end();
-      return new Listed(rest, part, KeyRange.of(rows.get(0).key(), end), page.next());
+      return new Listed(rest, part, KeyRange.of(rows.get(0).key(), end), page.next(), plain);
     }
 
     /** The ranges that are left when its part goes on at a key; null for the end of the part. */
@@ -150,10 +155,11 @@ final class IndexBuild {
 
   private Listed list(List<KeyRange> rest) {
     int maxRows = (int) Math.min(loop.size(), Math.max(FIRST_ROWS, rowsDone / 2));
+    ComputedFields computed = new ComputedFields(table, table.schema.lastSeen(), index, codec);
     KeyRange first = rest.get(0);
     RowScan.Page page = scan.pageUnlessExpiring(first, maxRows);
     if (page != null) {
-      return Listed.of(rest, 0, page);
+      return Listed.of(rest, 0, page, computed);
     }
     // Work on the rows after the expiring ones, unless no other row is left.
     byte[] lasting = rest.size() == 1 ? scan.afterExpiring(first) : null;
@@ -162,7 +168,7 @@ final class IndexBuild {
             ? rest
             : List.of(KeyRange.of(first.start(), lasting), KeyRange.of(lasting, first.end()));
     int part = parts.size() - 1;
-    return Listed.of(parts, part, scan.page(parts.get(part), maxRows));
+    return Listed.of(parts, part, scan.page(parts.get(part), maxRows), computed);
   }
 
   private Outcome step(
@@ -201,7 +207,7 @@ final class IndexBuild {
     List<KeyValue> found = range == null ? List.of() : tx.scan(range, room.maxItems());
     for (KeyValue row : found) {
       long before = step.bytes();
-      if (!room.admit() || !step.add(row)) {
+      if (!room.admit() || !step.add(row, listed.plain())) {
         return row.key();
       }
       room.addBytes(step.bytes() - before);

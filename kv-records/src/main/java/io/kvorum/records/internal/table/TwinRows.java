@@ -7,6 +7,7 @@ import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.Aside;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Migration.Phase;
 import io.kvorum.records.SchemaException;
@@ -71,6 +72,7 @@ public final class TwinRows<A, B> {
       @Nullable Map<String, Object> next,
       Expiry expiry,
       Runnable ofRow) {
+    Aside.beforeUserCode();
     if (!state.equals(to.store().schema.read(tx).bindingMigration())) {
       throw MigrationPhases.parted(state);
     } else if (state.phase() == Phase.COMPLETING && leavesOldTable(tx, key, old, next)) {
