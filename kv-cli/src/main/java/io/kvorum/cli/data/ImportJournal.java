@@ -69,7 +69,7 @@ public final class ImportJournal implements AutoCloseable {
   }
 
   /** Begins a run of a transaction's body, and forgets the changes of a run that has failed. */
-  public void begin(Transaction tx) {
+  private void begin(Transaction tx) {
     dropUncommitted();
     tx.onCommit(commit -> {
       append(COMMIT, commit.timestamp());

@@ -9,7 +9,7 @@ public final class Undeclared {
   private Undeclared() {}
 
   /** Throws its argument as it is. */
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals", "DoNotCallSuggester"})
   public static <T extends @Nullable Object, E extends Throwable> T raise(Throwable thrown)
       throws E {
     throw (E) thrown;

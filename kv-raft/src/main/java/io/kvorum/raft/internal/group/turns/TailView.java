@@ -39,7 +39,6 @@ public record TailView(
   /** The most bytes that one request assumes. Each replica logs and compares them once more. */
   public static final int MAX_ASSUMED_BYTES = 16 * 1024;
 
-  private static final Predicate<WriteTree> ANY = _ -> true;
   public static final TailView EMPTY = new TailView(null, 0, 0);
 
   TailView(@Nullable WriteTree writes, long above, long below) {
@@ -62,12 +61,12 @@ public record TailView(
 
   /** Whether a write of this key is pending. */
   public boolean has(byte[] key) {
-    return lastOf(key, ANY) != null;
+    return lastOf(key, _ -> true) != null;
   }
 
   /** The first key of a range, in one direction, of which a write is pending; null if none. */
   public byte @Nullable [] firstIn(KeyRange range, boolean reverse) {
-    WriteTree first = isEmpty() ? null : find(writes, sideOf(range), reverse, ANY);
+    WriteTree first = isEmpty() ? null : find(writes, sideOf(range), reverse, _ -> true);
     return first == null ? null : first.key();
   }
 
@@ -201,7 +200,7 @@ public record TailView(
   Tail.@Nullable Refusal conflictOf(TransactionRequest transaction, boolean isComplete) {
     Set<byte[]> judged = new TreeSet<>(Arrays::compareUnsigned);
     for (Mutation write : transaction.assumed()) {
-      WriteTree last = lastOf(write.key(), ANY);
+      WriteTree last = lastOf(write.key(), _ -> true);
       Change found = last == null ? null : last.change();
       // Only the store knows the result of an update.
       if (found == null ? isComplete : found.updates().isEmpty() && !write.equals(found.write())) {
@@ -229,7 +228,7 @@ public record TailView(
   }
 
   private Tail.Refusal conflict(ConflictKind kind, byte[] key) {
-    WriteTree last = lastOf(key, ANY);
+    WriteTree last = lastOf(key, _ -> true);
     return new Tail.Refusal(new Outcome.Conflict(kind, key), last == null ? null : last.request());
   }
 }
