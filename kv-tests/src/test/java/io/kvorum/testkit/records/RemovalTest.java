@@ -36,6 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which rows {@code removeAll} removes beside other writers, and at which cost. */
@@ -268,8 +269,9 @@ class RemovalTest {
 
   /** Cursor 1 reads the timestamp and cursor 2 the first keys. The retention ends after those. */
   @ParameterizedTest
-  @ValueSource(ints = {3, 4})
-  void itContinuesIfTheRetentionEndsBeforeItsFirstStepAndAgainBehindIt(int firstRefused) {
+  @CsvSource({"3, 2", "4, 1"})
+  void itContinuesIfTheRetentionEndsBeforeItsFirstStepAndAgainBehindIt(
+      int firstRefused, int stepsBeforeSecond) {
     fill();
     AtomicInteger cursors = new AtomicInteger();
     AtomicInteger steps = new AtomicInteger();
@@ -287,7 +289,7 @@ class RemovalTest {
         });
 
     assertThat(listing.removeAll()).isEqualTo(ROWS);
-    assertThat(stepsBeforeRefusals).map(before -> before > 0).containsExactly(false, true);
+    assertThat(stepsBeforeRefusals).containsExactly(0, stepsBeforeSecond);
     assertThat(ids()).isEmpty();
   }
 
