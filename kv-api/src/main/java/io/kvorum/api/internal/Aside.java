@@ -3,6 +3,7 @@ package io.kvorum.api.internal;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.call.Blocking;
+import io.kvorum.api.internal.call.ShortLock;
 import io.kvorum.api.internal.call.Undeclared;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
@@ -21,10 +22,11 @@ public final class Aside<T extends @Nullable Object> implements AutoCloseable {
 
   private static final ScopedValue<Boolean> IS_ASIDE = ScopedValue.newInstance();
 
+  private final ShortLock lock = new ShortLock();
   private final Supplier<T> part;
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  // guarded by this
+  // guarded by lock
   private boolean isTaken;
   private @Nullable Thread runner;
 
@@ -88,18 +90,22 @@ public final class Aside<T extends @Nullable Object> implements AutoCloseable {
     return true;
   }
 
-  private synchronized boolean take(@Nullable Thread by) {
-    if (isTaken) {
-      return false;
+  private boolean take(@Nullable Thread by) {
+    try (var _ = lock.hold()) {
+      if (isTaken) {
+        return false;
+      }
+      isTaken = true;
+      runner = by;
+      return true;
     }
-    isTaken = true;
-    runner = by;
-    return true;
   }
 
-  private synchronized void interruptRunner() {
-    if (runner != null) {
-      runner.interrupt();
+  private void interruptRunner() {
+    try (var _ = lock.hold()) {
+      if (runner != null) {
+        runner.interrupt();
+      }
     }
   }
 
@@ -113,7 +119,7 @@ public final class Aside<T extends @Nullable Object> implements AutoCloseable {
     } catch (Throwable e) {
       outcome = () -> Undeclared.raise(e);
     } finally {
-      synchronized (this) {
+      try (var _ = lock.hold()) {
         runner = null;
       }
       boolean _ = Thread.interrupted(); // it was meant for the part
