@@ -112,7 +112,7 @@ class AccessTest {
     assertThatThrownBy(() -> put(2, 1, 1)).hasMessageContaining(REFUSED);
     put(3, 1, 5 << 20); // more than an unknown connection may send
     assertThat(get(4, 1)).hasSize(5 << 20);
-    PeerRequest remove = new PeerRequest.RemoveMember("n7", PATIENCE.toMillis());
+    PeerRequest remove = new PeerRequest.RemoveMember("n7", PATIENCE.toMillis(), "");
     assertThat(ask(3, remove).toString()).contains(REFUSED);
     await().atMost(PATIENCE).until(() -> ask(4, remove) instanceof PeerAnswer.Done);
     PeerRequest erase = new PeerRequest.Call(CallProto.newBuilder().setErase(1).build());

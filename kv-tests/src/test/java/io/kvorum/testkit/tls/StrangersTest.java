@@ -156,7 +156,7 @@ class StrangersTest {
             LONGEST,
             Duration.ofSeconds(10))) {
       assertThat(ask(links, new PeerRequest.AskMembers())).isInstanceOf(PeerAnswer.Members.class);
-      assertThat(ask(links, new PeerRequest.RemoveMember("n2", 1_000)))
+      assertThat(ask(links, new PeerRequest.RemoveMember("n2", 1_000, "")))
           .isInstanceOfSatisfying(
               PeerAnswer.Refused.class,
               refused -> assertThat(refused.why()).contains("127.0.0.9 is not a member"));

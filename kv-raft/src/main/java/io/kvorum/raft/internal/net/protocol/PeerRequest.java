@@ -170,13 +170,7 @@ public sealed interface PeerRequest {
    * @param caller for the audit log; may be empty
    */
   record RemoveMember(String id, long timeoutMillis, String caller)
-      implements Expects<PeerAnswer.Done> {
-
-    /** For an unknown caller. */
-    public RemoveMember(String id, long timeoutMillis) {
-      this(id, timeoutMillis, "");
-    }
-  }
+      implements Expects<PeerAnswer.Done> {}
 
   /** What are your checksums of the applied entries, at or shortly before this index? */
   record Checksums(long upTo) implements Expects<PeerAnswer.Checksums> {}

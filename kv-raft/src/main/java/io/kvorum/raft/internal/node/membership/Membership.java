@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.call.Blocking;
 import io.kvorum.raft.internal.group.Audit;
 import io.kvorum.raft.internal.group.AuditEvent;
 import io.kvorum.raft.internal.group.Origin;
@@ -23,32 +24,35 @@ import io.kvorum.raft.internal.net.rpc.PeerLinks;
 import io.kvorum.raft.internal.net.rpc.Peers;
 import io.kvorum.raft.internal.net.tls.PeerIdentity;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adds members to the group and removes them, one at a time. Whichever replica is asked, the leader
- * does it; a repeated request takes effect once.
+ * does it, in a thread for each request; a repeated request takes effect once. A change that has
+ * reached Raft goes on when its request has no time left.
  */
 public final class Membership {
 
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
+  private static final Duration LONGEST = Duration.ofHours(1);
   private static final long SILENT_NEWCOMER_MILLIS = 10_000;
+  private static final String LATE_REMOVAL =
+      "the remaining members have not caught up, or are unreachable";
 
   private final RaftGroup server;
   private final GroupMembers members;
@@ -182,43 +186,67 @@ public final class Membership {
    * @param sender null if this process asks
    */
   public CompletableFuture<Void> changeHere(PeerRequest request, @Nullable PeerIdentity sender) {
-    if (!server.isReadyLeader()) {
-      return refused("this replica is not the leader");
-    }
     if (request instanceof PeerRequest.AddMember add) {
-      return addHere(
-          add,
-          AuditEvent.of("add-member", new Origin(add.caller(), sender))
-              .with("member", add.id())
-              .with("address", add.address()));
+      return asLeader(() -> add(add, sender));
     }
     PeerRequest.RemoveMember remove = (PeerRequest.RemoveMember) request;
-    return removeHere(
-        remove,
-        beforeRemoval,
-        AuditEvent.of("remove-member", new Origin(remove.caller(), sender))
-            .with("member", remove.id()));
-  }
-
-  /* The next leader may complete a change that this one has begun, and then finds nothing to log. */
-  private CompletableFuture<Void> audited(CompletableFuture<Void> end, AuditEvent event) {
-    return end.whenComplete((nothing, error) -> {
-      if (error == null) {
-        audit.log(event);
-      } else if (!server.isReadyLeader()) {
-        audit.log(event.with("outcome", "unknown"));
-      }
-    });
+    return asLeader(() -> remove(remove, sender, beforeRemoval));
   }
 
   /** As the leader, takes the vote from a member. Its node keeps its additional groups. */
   public CompletableFuture<Void> demote(String id, Duration timeout) {
+    var remove = new PeerRequest.RemoveMember(id, timeout.toMillis(), Origin.PLACEMENT);
+    return asLeader(() -> remove(remove, null, _ -> CompletableFuture.completedFuture(null)));
+  }
+
+  private CompletableFuture<Void> asLeader(Runnable procedure) {
     return server.isReadyLeader()
-        ? removeHere(
-            new PeerRequest.RemoveMember(id, timeout.toMillis()),
-            remove -> CompletableFuture.completedFuture(null),
-            AuditEvent.of("remove-member", new Origin(Origin.PLACEMENT, null)).with("member", id))
-        : refused("this replica is not the leader");
+        ? CompletableFuture.runAsync(
+            procedure, task -> scheduler.start("kvorum-" + server.self() + "-members", task))
+        : CompletableFuture.failedFuture(refusal("this replica is not the leader"));
+  }
+
+  private void add(PeerRequest.AddMember add, @Nullable PeerIdentity sender) {
+    Deadline deadline = scheduler.deadline(LONGEST).atMost(add.timeoutMillis());
+    SortedMap<String, String> from = members.addresses();
+    boolean asLearner = add.asLearner() && keepsLearners;
+    SortedMap<String, String> others = members.all();
+    boolean isMember = others.remove(add.id()) != null;
+    if (from.containsKey(add.id()) || (isMember && add.asLearner())) {
+      return;
+    } else if (others.containsValue(add.address())) {
+      String why = "address " + add.address() + " is that of another member of " + others;
+      // Placement removes a silent member whose address a new node has taken.
+      throw asLearner ? refusal(why) : new InvalidArgumentException(why);
+    }
+    Newcomer learner = new Newcomer(add.id(), add.address());
+    boolean willGreet = Set.of(Origin.NEWCOMER, Origin.PLACEMENT).contains(add.caller());
+    await(check(learner, others, willGreet), deadline, () -> whyLate(add.id()));
+    AuditEvent event =
+        AuditEvent.of("add-member", new Origin(add.caller(), sender))
+            .with("member", add.id())
+            .with("address", add.address())
+            .with("role", asLearner ? "learner" : "voter");
+    await(takeIn(learner, from, asLearner, event), deadline, () -> whyLate(add.id()));
+  }
+
+  private CompletableFuture<Void> check(
+      Newcomer learner, SortedMap<String, String> others, boolean willGreet) {
+    return learner.check(
+        links, members.group(), level.getAsInt(), others, hasGreeted, willGreet, scheduler);
+  }
+
+  private String whyLate(String id) {
+    GroupMember learner = memberView.seen().get(id);
+    return learner == null
+        ? "timed out adding " + id + " to the group"
+        : id
+            + " is still receiving the data"
+            + (learner.entriesBehind().isPresent()
+                ? ", and is " + learner.entriesBehind().getAsLong() + " log entries behind"
+                : "")
+            + learner.trouble().map(why -> " (" + why + ")").orElse("")
+            + "; it will vote as soon as it has caught up";
   }
 
   /*
@@ -234,15 +262,7 @@ public final class Membership {
     long limit = Math.max(SILENT_NEWCOMER_MILLIS, 2L * server.electionMaxMillis());
     if (server.progress(silent.id()).filter(seen -> seen.silentMillis() > limit).isPresent()) {
       CompletableFuture<Void> _ =
-          silent
-              .check(
-                  links,
-                  members.group(),
-                  level.getAsInt(),
-                  members.all(),
-                  hasGreeted,
-                  false,
-                  scheduler)
+          check(silent, members.all(), false)
               .whenComplete((nothing, error) -> {
                 if (error != null && !pending.end().isDone()) {
                   server.abandon(silent.id());
@@ -257,39 +277,6 @@ public final class Membership {
     }
   }
 
-  private CompletableFuture<Void> addHere(PeerRequest.AddMember add, AuditEvent event) {
-    SortedMap<String, String> from = members.addresses();
-    boolean asLearner = add.asLearner() && keepsLearners;
-    SortedMap<String, String> others = members.all();
-    boolean isMember = others.remove(add.id()) != null;
-    if (from.containsKey(add.id()) || (isMember && add.asLearner())) {
-      return CompletableFuture.completedFuture(null);
-    } else if (others.containsValue(add.address())) {
-      String why = "address " + add.address() + " is that of another member of " + others;
-      // Placement removes a silent member whose address a new node has taken.
-      return asLearner
-          ? refused(why)
-          : CompletableFuture.failedFuture(new InvalidArgumentException(why));
-    }
-    Newcomer learner = new Newcomer(add.id(), add.address());
-    boolean willGreet = Set.of(Origin.NEWCOMER, Origin.PLACEMENT).contains(add.caller());
-    return scheduler
-        .orTimeout(
-            learner
-                .check(
-                    links,
-                    members.group(),
-                    level.getAsInt(),
-                    others,
-                    hasGreeted,
-                    willGreet,
-                    scheduler)
-                .thenCompose(nothing -> takeIn(learner, from, asLearner, event)),
-            add.timeoutMillis(),
-            TimeUnit.MILLISECONDS)
-        .exceptionally(error -> late(add.id(), error));
-  }
-
   /* A learner is added at once. A new voter may need hours, and asks again meanwhile. */
   private CompletableFuture<Void> takeIn(
       Newcomer learner, SortedMap<String, String> from, boolean asLearner, AuditEvent event) {
@@ -299,7 +286,7 @@ public final class Membership {
           return addition.end();
         }
         scheduler.later(0, this::abandonDeadNewcomer);
-        return refused(
+        throw refusal(
             RaftGroup.CHANGE_UNDER_WAY
                 + ": "
                 + addition.learner().id()
@@ -319,8 +306,7 @@ public final class Membership {
       } else {
         end = addVoter(learner, from);
       }
-      addition =
-          new Addition(learner, audited(end, event.with("role", asLearner ? "learner" : "voter")));
+      addition = new Addition(learner, audited(end, event));
       return addition.end();
     }
   }
@@ -346,112 +332,98 @@ public final class Membership {
     });
   }
 
-  private CompletableFuture<Void> removeHere(
+  private void remove(
       PeerRequest.RemoveMember remove,
-      Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before,
-      AuditEvent event) {
+      @Nullable PeerIdentity sender,
+      Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before) {
+    Deadline deadline = scheduler.deadline(LONGEST).atMost(remove.timeoutMillis());
+    String id = remove.id();
+    AuditEvent event =
+        AuditEvent.of("remove-member", new Origin(remove.caller(), sender)).with("member", id);
     abandonDeadNewcomer();
-    if (members.learners().containsKey(remove.id())) {
-      return before.apply(remove).thenCompose(nothing -> audited(dropLearner(remove.id()), event));
+    if (members.learners().containsKey(id)) {
+      await(before.apply(remove), deadline, () -> LATE_REMOVAL);
+      await(audited(dropLearner(id), event), deadline, () -> LATE_REMOVAL);
+      return;
     }
     SortedMap<String, String> from = members.addresses();
     SortedMap<String, String> to = new TreeMap<>(from);
-    if (to.remove(remove.id()) == null) {
-      return memberView.seen().containsKey(remove.id())
-          ? refused(
-              remove.id() + " is just being taken in as a new member; try again when it has joined")
-          : CompletableFuture.completedFuture(null);
-    } else if (to.isEmpty()) {
-      return CompletableFuture.failedFuture(
-          new InvalidArgumentException(
-              "replica "
-                  + remove.id()
-                  + " is the last member of its group and cannot be removed; close it instead"));
+    if (to.remove(id) == null) {
+      if (memberView.seen().containsKey(id)) {
+        throw refusal(id + " is just being taken in as a new member; try again when it has joined");
+      }
+      return;
     }
-    Set<String> left = new TreeSet<>(to.keySet());
-    left.removeAll(links.unreachable().keySet());
-    left.removeAll(server.silentSince(2L * server.electionMaxMillis()));
-    if (left.size() <= to.size() / 2) {
-      return refused(
+    checkRemaining(id, to.keySet(), deadline);
+    await(before.apply(remove), deadline, () -> LATE_REMOVAL);
+    if (id.equals(server.self())) { // or the group would lack a leader for a while
+      await(leadership.handOver(scheduler.deadline(HAND_OVER)), deadline, () -> LATE_REMOVAL);
+      throw refusal("the leader being removed has transferred its leadership; try again");
+    }
+    CompletableFuture<Void> end = leases.withoutLeases(() -> members.change(from, to));
+    await(audited(end.handle(this::settled), event), deadline, () -> LATE_REMOVAL);
+  }
+
+  private void checkRemaining(String removed, Set<String> staying, Deadline deadline) {
+    if (staying.isEmpty()) {
+      throw new InvalidArgumentException(
+          "replica "
+              + removed
+              + " is the last member of its group and cannot be removed; close it instead");
+    }
+    Set<String> reached = new TreeSet<>(staying);
+    reached.removeAll(links.unreachable().keySet());
+    reached.removeAll(server.silentSince(2L * server.electionMaxMillis()));
+    if (reached.size() <= staying.size() / 2) {
+      throw refusal(
           "removing "
-              + remove.id()
+              + removed
               + " would leave no majority: of "
-              + to.keySet()
+              + staying
               + ", only "
-              + left
+              + reached
               + " can be reached");
     }
-    // The time bounds the checks themselves: a removal must not begin long after its refusal.
-    return scheduler
-        .orTimeout(
-            scheduler
-                .orTimeout(
-                    holdBlobs(to.keySet()).thenCompose(nothing -> haveCaughtUp(left, to.keySet())),
-                    remove.timeoutMillis(),
-                    TimeUnit.MILLISECONDS)
-                .thenCompose(nothing -> before.apply(remove))
-                .thenCompose(nothing ->
-                    remove.id().equals(server.self())
-                        ? handOver()
-                        : audited(
-                            leases
-                                .withoutLeases(() -> members.change(from, to))
-                                .handle(this::settled),
-                            event)),
-            remove.timeoutMillis(),
-            TimeUnit.MILLISECONDS)
-        .exceptionallyCompose(error ->
-            CompletionCause.of(error) instanceof TimeoutException
-                ? refused("the remaining members have not caught up, or are unreachable")
-                : CompletableFuture.failedFuture(error));
-  }
+    // Up to the newest commit, without the grace of a replica that keeps up.
+    Voters voters = new Voters(staying, Set.of());
+    await(
+        new BlobHolders(peers).check(voters, server.commitIndex(), 0),
+        deadline,
+        () -> LATE_REMOVAL);
 
-  /* A leader that removes itself would leave the group without a leader for a while. */
-  private CompletableFuture<Void> handOver() {
-    return leadership
-        .handOver(scheduler.deadline(HAND_OVER))
-        .thenCompose(
-            moved -> refused("the leader being removed has transferred its leadership; try again"));
-  }
-
-  /* Up to the newest commit, without the grace of a replica that keeps up. */
-  private CompletableFuture<Void> holdBlobs(Set<String> staying) {
-    return new BlobHolders(peers).check(new Voters(staying, Set.of()), server.commitIndex(), 0);
-  }
-
-  private CompletableFuture<Void> haveCaughtUp(Set<String> reached, Set<String> staying) {
-    Map<String, String> behind = new ConcurrentSkipListMap<>();
-    return CompletableFuture.allOf(
-            reached.stream()
-                .map(member ->
-                    NodeStatuses.problem(
-                            scheduler, askStatus(member), status -> Stream.of(status.behind()))
-                        .thenAccept(problem -> problem.ifPresent(why -> behind.put(member, why))))
-                .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(nothing ->
-            reached.size() - behind.size() > staying.size() / 2
-                ? CompletableFuture.completedFuture(null)
-                : refused("no majority of " + staying + " has caught up: " + behind));
-  }
-
-  /* A change goes on when its caller has no time left. */
-  private @Nullable Void late(String id, Throwable error) {
-    Throwable cause = CompletionCause.of(error);
-    if (!(cause instanceof TimeoutException)) {
-      throw new CompletionException(cause);
+    Map<String, CompletableFuture<Optional<String>>> asked = new TreeMap<>();
+    for (String member : reached) {
+      asked.put(
+          member,
+          NodeStatuses.problem(scheduler, askStatus(member), status -> Stream.of(status.behind())));
     }
-    GroupMember learner = memberView.seen().get(id);
-    throw new UnavailableException(
-        learner == null
-            ? "timed out adding " + id + " to the group"
-            : id
-                + " is still receiving the data"
-                + (learner.entriesBehind().isPresent()
-                    ? ", and is " + learner.entriesBehind().getAsLong() + " log entries behind"
-                    : "")
-                + learner.trouble().map(why -> " (" + why + ")").orElse("")
-                + "; it will vote as soon as it has caught up",
-        cause);
+    Map<String, String> behind = new TreeMap<>();
+    asked.forEach((member, problem) ->
+        await(problem, deadline, () -> LATE_REMOVAL).ifPresent(why -> behind.put(member, why)));
+    if (reached.size() - behind.size() <= staying.size() / 2) {
+      throw refusal("no majority of " + staying + " has caught up: " + behind);
+    }
+  }
+
+  /* The next leader may complete a change that this one has begun, and then finds nothing to log. */
+  private CompletableFuture<Void> audited(CompletableFuture<Void> end, AuditEvent event) {
+    return end.whenComplete((nothing, error) -> {
+      if (error == null) {
+        audit.log(event);
+      } else if (!server.isReadyLeader()) {
+        audit.log(event.with("outcome", "unknown"));
+      }
+    });
+  }
+
+  private <T extends @Nullable Object> T await(
+      CompletableFuture<T> step, Deadline deadline, Supplier<String> whyLate) {
+    Blocking.TimedWait end = nanos -> Blocking.isDoneWithin(step, nanos);
+    if (!Blocking.despiteInterrupts(
+        () -> Blocking.unlessClosed(server::hasStopped, deadline.remainingNanos(), end))) {
+      throw refusal(server.hasStopped() ? "this replica has stopped" : whyLate.get());
+    }
+    return Blocking.join(step);
   }
 
   private @Nullable Void settled(@Nullable Void nothing, @Nullable Throwable error) {
@@ -468,7 +440,7 @@ public final class Membership {
     throw new UnavailableException(String.valueOf(cause.getMessage()), cause);
   }
 
-  private static CompletableFuture<Void> refused(String why) {
-    return CompletableFuture.failedFuture(new UnavailableException(why, null));
+  private static UnavailableException refusal(String why) {
+    return new UnavailableException(why, null);
   }
 }

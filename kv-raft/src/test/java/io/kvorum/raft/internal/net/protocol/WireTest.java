@@ -58,7 +58,7 @@ class WireTest {
           new PeerRequest.PrepareHandOver("n2"),
           new PeerRequest.AskNodeStatus(),
           new PeerRequest.AddMember("a", "b:1", 5, false, ""),
-          new PeerRequest.RemoveMember("a", 5),
+          new PeerRequest.RemoveMember("a", 5, ""),
           new PeerRequest.Checksums(0),
           new PeerRequest.Pause(700),
           new PeerRequest.CloseTimestamp(),
