@@ -85,7 +85,7 @@ final class Mutations {
     return new Conflict(kind, key);
   }
 
-  private static byte[] version(Mutation mutation, long commitTs) {
+  static byte[] version(Mutation mutation, long commitTs) {
     if (mutation instanceof Mutation.Put put) {
       return VersionBytes.put(commitTs, put.value(), put.expireAt(commitTs));
     }

@@ -57,6 +57,11 @@ public final class SimDisk {
     return freeBytes;
   }
 
+  /** A random number that stays with this disk. */
+  int salt() {
+    return salt;
+  }
+
   long delayNanos() {
     long slow = slowNanos > 0 && random.nextInt(4) == 0 ? random.nextLong(slowNanos) : 0;
     return Math.max(slow, stalledUntil - Kernel.current().nanos());

@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.node.resources.PeerContacts;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import io.kvorum.store.memory.OpenHandles;
+import io.kvorum.store.rocks.ChecksFromMemory;
 import io.kvorum.testkit.simulation.kernel.DiskFailure;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.io.IOException;
@@ -144,6 +145,7 @@ public final class SimHost implements Environment {
   private final class OnDisk implements InvocationHandler {
     private final Path directory;
     private final InMemoryMvccStore store;
+    private final ChecksFromMemory checks;
     private Consumer<StoreFailedException> listener = failure -> {};
     private @Nullable StoreFailedException failure;
     private int cachedReads;
@@ -151,6 +153,7 @@ public final class SimHost implements Environment {
     OnDisk(Path directory, InMemoryMvccStore store) {
       this.directory = directory;
       this.store = store;
+      this.checks = new ChecksFromMemory(store, disk.salt());
     }
 
     @Override
@@ -164,6 +167,8 @@ public final class SimHost implements Environment {
       }
       if (method.getName().equals("cached") && ++cachedReads % 3 == 0) {
         return new CachedReader(); // as if the read needed a file
+      } else if (method.getName().equals("openRaftBatch")) {
+        return checks.openRaftBatch();
       }
       try {
         return method.invoke(store, arguments);
