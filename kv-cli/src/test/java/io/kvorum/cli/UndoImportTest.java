@@ -41,6 +41,11 @@ final class UndoImportTest extends OneNodeFixture {
 
   /** Returns the import's messages. The service writes when the import has begun. */
   private String load(String command, String content, Runnable service) throws IOException {
+    return load(0, command, content, service);
+  }
+
+  private String load(int exitCode, String command, String content, Runnable service)
+      throws IOException {
     AtomicBoolean hasBegun = new AtomicBoolean();
     StringWriter err =
         new StringWriter() {
@@ -57,7 +62,7 @@ final class UndoImportTest extends OneNodeFixture {
         Kv.commandLine()
             .setErr(new PrintWriter(err))
             .execute((command + " " + file + " --at=" + address).split(" ", -1));
-    assertThat(code).as("%s", err).isZero();
+    assertThat(code).as("%s", err).isEqualTo(exitCode);
     return err.toString();
   }
 
@@ -163,6 +168,28 @@ final class UndoImportTest extends OneNodeFixture {
     assertThat(TableService.rows(table))
         .hasSize(expected)
         .allMatch(row -> row.city().equals("Oslo"));
+  }
+
+  @Test
+  void anImportThatFailsWhileItsStepsOverlapEndsAtThatLineAndIsReverted() throws IOException {
+    Table<Long, User> table = TableService.first(kv, "long");
+    User rival = new User(10_000, "2700@", "Pisa");
+
+    String messages =
+        load(
+            1,
+            "tables import long",
+            IntStream.range(0, 4_000)
+                .mapToObj(id -> id + "," + id + "@,Rome\n")
+                .collect(Collectors.joining("", "id,email,city\n", "")),
+            () -> table.insert(rival));
+
+    assertThat(messages).contains("line 2702", "rows written");
+    assertThat(table.entries().count()).isEqualTo(2_700 + 1);
+    assertThat(table.get(2_699L)).isNotNull();
+    undo(first(messages), "--yes");
+    assertThat(TableService.rows(table)).containsExactly(rival);
+    run(0, "tables check long");
   }
 
   @Test

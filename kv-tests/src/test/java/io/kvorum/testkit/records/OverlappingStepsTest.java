@@ -10,9 +10,12 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvEntry;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.StepLoop;
 import io.kvorum.api.internal.StepQueue;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.records.DuplicateKeyException;
 import io.kvorum.records.Table;
 import io.kvorum.testkit.ThrowawayGroup;
@@ -241,6 +244,34 @@ final class OverlappingStepsTest {
     List<Row> left = rows.stream().filter(row -> row.time() >= ROWS - 100).toList();
     assertThat(table.entries().stream().map(KvEntry::getValue)).containsExactlyElementsOf(left);
     assertThat(table.entriesBy("by-time").count()).isEqualTo(100);
+  }
+
+  @Test
+  void aClientBuildsAndRemovesInATableOfTwoGroups() {
+    List<Row> rows = fill();
+    KvGroups groups = group.node().groups();
+    groups.route(Routes.all(KvGroups.FIRST));
+    groups.add("other", group.cluster().group());
+    byte[] middle =
+        kv.scan(KeyRange.prefix(Instances.bytes("rows/row/")), ROWS / 2).getLast().key();
+    groups.move(KeyRange.of(middle, Instances.bytes("rows/s")), "other", Instances.PATIENCE);
+
+    try (KvorumClient client =
+        KvorumClient.builder()
+            .seeds(group.cluster().address(group.node().id()))
+            .requestTimeout(Instances.PATIENCE)
+            .start()) {
+      Table<Integer, Row> table = table().uniqueIndex("u", "name").open(client.kv());
+      assertThat(table.entriesBy("by-time").to(ROWS / 2).removeAll()).isEqualTo(ROWS / 2);
+
+      assertThat(by("u", table))
+          .isEqualTo(
+              rows.stream()
+                  .filter(row -> row.time() >= ROWS / 2)
+                  .sorted(Comparator.comparing(Row::name))
+                  .toList());
+      assertThat(table.entriesBy("u").count()).isEqualTo(ROWS / 2);
+    }
   }
 
   @Test
