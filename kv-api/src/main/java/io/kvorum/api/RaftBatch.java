@@ -105,7 +105,8 @@ public interface RaftBatch extends AutoCloseable {
    *
    * @param ts at or above {@link #minRetainedTs}: below the watermark, dead keys may be gone
    *     without a trace
-   * @param maxKeys the most keys of the range that may be visible at {@code ts}
+   * @param maxKeys the most keys of the range that may be visible at {@code ts}. With {@link
+   *     Integer#MAX_VALUE} they are not counted, so a range without recent changes may cost no step
    * @throws InvalidArgumentException if more than {@code maxKeys} keys are passed during the
    *     search; the answer is the same on every store with the same content, regardless of garbage
    *     collection

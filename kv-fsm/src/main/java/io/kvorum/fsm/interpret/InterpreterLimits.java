@@ -33,7 +33,10 @@ public final class InterpreterLimits {
   /** The same from {@link io.kvorum.fsm.wire.Request#MANY_RANGES_LEVEL} on. */
   public static final int MANY_READ_RANGES = 1_024;
 
-  /** Most keys that were visible in one range that a transaction has read. */
+  /**
+   * Most keys that were visible in one range that a transaction has read; see {@link
+   * io.kvorum.fsm.wire.Request#UNCOUNTED_RANGES_LEVEL}.
+   */
   public static final int RANGE_KEYS = 100_000;
 
   /** Longest time for which a prepared transaction may hold its locks, if it expires at all. */

@@ -159,7 +159,9 @@ final class Validation {
   }
 
   private byte @Nullable [] changed(KeyRange range, long startTs, long now) {
-    return batch.firstKeyChanged(range, startTs, now, InterpreterLimits.RANGE_KEYS);
+    boolean counts = FeatureLevel.of(batch) < Request.UNCOUNTED_RANGES_LEVEL;
+    return batch.firstKeyChanged(
+        range, startTs, now, counts ? InterpreterLimits.RANGE_KEYS : Integer.MAX_VALUE);
   }
 
   private @Nullable Outcome conflict(TransactionRequest transaction, long now) {

@@ -85,6 +85,9 @@ public sealed interface Request {
   /** From this level on the log records erasures. */
   int ERASURE_LEVEL = 6;
 
+  /** From this level on only its sender limits the keys of a range that a transaction has read. */
+  int UNCOUNTED_RANGES_LEVEL = 6;
+
   /** From this level on a map stores the scale of a decimal value. No request depends on it. */
   int SCALE_LEVEL = 6;
 

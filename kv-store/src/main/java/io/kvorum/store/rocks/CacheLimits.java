@@ -13,8 +13,6 @@ package io.kvorum.store.rocks;
  * @param collectedBytes of the keys that the {@link Collector} has just handled
  * @param deadRanges the most {@link DeadRanges}
  * @param lastChanges of the {@link LastChanges}
- * @param summaries the most {@link RangeSummaries}
- * @param missesPerSummary one summary is built after so many checks that found none
  * @param countBytes of {@link RangeCounts}, as far as the memory budget allows
  * @param blockKeys a count remembers blocks of so many keys
  */
@@ -27,8 +25,6 @@ record CacheLimits(
     long collectedBytes,
     int deadRanges,
     LastChanges.Limits lastChanges,
-    int summaries,
-    int missesPerSummary,
     long countBytes,
     int blockKeys) {
 
@@ -42,8 +38,6 @@ record CacheLimits(
           LastKeys.MAX_BYTES,
           DeadRanges.MAX_RANGES,
           LastChanges.Limits.USUAL,
-          RangeSummaries.MAX_SUMMARIES,
-          RangeSummaries.MISSES_PER_SUMMARY,
           RangeCounts.MAX_BYTES,
           RangeCounts.BLOCK_KEYS);
 
@@ -58,8 +52,6 @@ record CacheLimits(
         collectedBytes,
         deadRanges,
         lastChanges,
-        summaries,
-        missesPerSummary,
         bytes,
         keys);
   }

@@ -55,7 +55,7 @@ final class Engine implements AutoCloseable {
   private final StateRecords stateRecords;
   private final DeadRanges dead;
   private final LastChanges changes;
-  private final RangeSummaries summaries;
+
   private final RangeCounts counts;
   private final long batchBytes;
 
@@ -81,7 +81,7 @@ final class Engine implements AutoCloseable {
       CacheLimits limits) {
     this.db = db;
     this.dead = new DeadRanges(limits.deadRanges());
-    this.summaries = new RangeSummaries(limits.summaries(), limits.missesPerSummary());
+
     this.counts =
         new RangeCounts(
             Math.min(Math.max(db.memory().newest(), RangeCounts.LEAST_BYTES), limits.countBytes()),
@@ -423,7 +423,7 @@ final class Engine implements AutoCloseable {
     newest.allocate();
     PendingRecords records = new PendingRecords(stateRecords);
     return new PendingBatch(
-        db, newest, records, dead, changes, summaries, prefixDeletes, timestamps, batchBytes);
+        db, newest, records, dead, changes, prefixDeletes, timestamps, batchBytes);
   }
 
   /** Writes the batch, fsynced on return, and all tombstones of its prefix deletes. */

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -43,7 +44,7 @@ final class PendingBatch {
   private final NewestCache cache;
   private final DeadRanges dead;
   private final LastChanges changes;
-  private final RangeSummaries summaries;
+
   private final Map<HashedKey, PendingVersions> touched = new HashMap<>();
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
   private final List<PrefixDelete> prefixDeletes = new ArrayList<>();
@@ -82,7 +83,6 @@ final class PendingBatch {
       PendingRecords records,
       DeadRanges dead,
       LastChanges changes,
-      RangeSummaries summaries,
       PrefixDeletes earlierDeletes,
       Timestamps timestamps,
       long maxReadBytes) {
@@ -94,7 +94,7 @@ final class PendingBatch {
     this.cache = cache;
     this.dead = dead;
     this.changes = changes;
-    this.summaries = summaries;
+
     this.records = records;
     this.storedCommitTs = timestamps.lastCommitTs();
     this.lastCommitTs = timestamps.lastCommitTs();
@@ -352,16 +352,17 @@ final class PendingBatch {
     return false;
   }
 
-  /** Whether memory alone proves that a {@link RangeCheck} would pass. */
-  boolean isKnownUnchanged(KeyRange range, long ts, long until, int maxKeys) {
-    if (!standing.isEmpty() || !prefixDeletes.isEmpty() || finishesStandingDeletes) {
-      return false;
-    }
-    if (!summaries.isUnchanged(range, ts, until, maxKeys)) {
-      summaries.missed(range, db, dead.known(), storedCommitTs);
-      return false;
-    }
-    return touchedIn(range).stream().noneMatch(PendingVersions::newestIsNew);
+  /** The same for all keys of a range. */
+  boolean isKnownUnchanged(KeyRange range, long ts, long until) {
+    return !finishesStandingDeletes
+        && Stream.concat(standing.stream(), prefixDeletes.stream())
+            .allMatch(delete -> delete.commitTs() <= ts || !meets(delete, range))
+        && changes.isUnchanged(range, ts, until, lastCommitTs)
+        && touchedIn(range).stream().noneMatch(PendingVersions::newestIsNew);
+  }
+
+  private static boolean meets(PrefixDelete delete, KeyRange range) {
+    return !KeyRange.prefix(delete.prefix()).intersection(range).isEmpty();
   }
 
   /**
@@ -375,7 +376,7 @@ final class PendingBatch {
     KeyRange part = range;
     for (List<PrefixDelete> deletes : List.of(standing, prefixDeletes)) {
       for (PrefixDelete delete : deletes) {
-        if (!KeyRange.prefix(delete.prefix()).intersection(range).isEmpty()) {
+        if (meets(delete, range)) {
           part = part.intersection(KeyRange.of(null, delete.prefix()));
         }
       }
@@ -467,7 +468,7 @@ final class PendingBatch {
     for (PendingVersions versions : inOrder) {
       byte[] newest = versions.newest();
       if (versions.newestIsNew() && newest != null) {
-        summaries.writes(versions.key(), newest, lastCommitTs);
+
         if (VersionBytes.isTombstone(newest)) {
           dead.deletes(versions.key(), VersionBytes.commitTs(newest));
         } else {

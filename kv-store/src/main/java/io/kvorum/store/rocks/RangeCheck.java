@@ -37,7 +37,8 @@ final class RangeCheck {
 
   static byte @Nullable [] firstKeyChanged(
       Engine engine, PendingBatch batch, KeyRange range, long ts, long until, int maxKeys) {
-    if (range.isEmpty() || batch.isKnownUnchanged(range, ts, until, maxKeys)) {
+    boolean mustCount = maxKeys < Integer.MAX_VALUE;
+    if (range.isEmpty() || (!mustCount && batch.isKnownUnchanged(range, ts, until))) {
       return null;
     }
     RangeCheck check = new RangeCheck(batch, range, ts, until, maxKeys);

@@ -9,7 +9,7 @@
  * - PendingBatch: a group of writes while it is built, on top of the recent writes in NewestCache;
  *   PendingVersions: its versions of one key; UndoWriter: where replaced versions go;
  *   OlderVersions: how they are found again;
- * - LastChanges, RangeSummaries: prove from memory that a key or a scanned range is unchanged;
+ * - LastChanges, ChangedKeys: prove from memory that a key or a scanned range is unchanged;
  * - RangeCounts: the numbers of keys in counted ranges, as CountedBlocks in two BlockMaps;
  *   BlockCount: its reader, for QueriedKeys and for a long RangeCheck;
  * - DeadRanges: where nothing is live, so that walks do not step over deleted keys;

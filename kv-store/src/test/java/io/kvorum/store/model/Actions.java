@@ -186,7 +186,12 @@ final class Actions {
             case 0, 1 -> prefix();
             case 2, 3 -> new Look(key(), 6 + random.nextInt(12));
             case 4 -> new Subject.Check(changes());
-            case 5, 6 -> new Subject.Changed(range(), ts(), ts(), random.nextInt(9));
+            case 5, 6 ->
+                new Subject.Changed(
+                    range(),
+                    ts(),
+                    ts(),
+                    random.nextBoolean() ? random.nextInt(9) : Integer.MAX_VALUE);
             case 7 -> new Subject.Advance(random.nextInt(16));
             case 8 -> new Subject.Watermark(random.nextInt(6));
             case 9, 10 -> new Subject.RecordWrite(key(), random.nextInt(3) == 0 ? null : value());

@@ -47,22 +47,10 @@ final class CacheLimitsTest {
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
   static final CacheLimits OFF =
-      new CacheLimits(
-          0, 0, 0, 0, 0, 0, 0, new LastChanges.Limits(0, 0, 0), 0, Integer.MAX_VALUE, 0, 2);
+      new CacheLimits(0, 0, 0, 0, 0, 0, 0, new LastChanges.Limits(0, 0, 0), 0, 2);
   static final CacheLimits TINY =
       new CacheLimits(
-          5_000,
-          5_000,
-          1_000,
-          1_000,
-          100,
-          300,
-          2,
-          new LastChanges.Limits(4_000, 2, 300),
-          1,
-          1,
-          3_000,
-          2);
+          5_000, 5_000, 1_000, 1_000, 100, 300, 2, new LastChanges.Limits(4_000, 2, 300), 3_000, 2);
 
   @TempDir Path dir;
   private boolean triesMemory;
@@ -160,7 +148,7 @@ final class CacheLimitsTest {
       }
       default -> {
         try {
-          int most = random.nextInt(KEYS);
+          int most = random.nextBoolean() ? random.nextInt(KEYS) : Integer.MAX_VALUE;
           answers.add(Arrays.toString(batch.firstKeyChanged(range(random), past, last + 2, most)));
         } catch (InvalidArgumentException tooManyKeys) {
           answers.add("too many keys");

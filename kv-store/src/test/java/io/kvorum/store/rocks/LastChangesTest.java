@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
@@ -13,6 +14,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -163,6 +165,10 @@ final class LastChangesTest {
     for (int i = random.nextInt(4) == 0 ? KEYS : 0; i < KEYS; i++) {
       boolean passes = batch.firstConflict(List.of(), List.of(key(i)), ts, until) == null;
       verdicts.add("key " + i + " from " + ts + " to " + until + (passes ? ": same" : ": changed"));
+      KeyRange range = KeyRange.of(key(i), key(i + 1 + i % 3));
+      verdicts.add(
+          "its range: "
+              + Arrays.toString(batch.firstKeyChanged(range, ts, until, Integer.MAX_VALUE)));
     }
   }
 

@@ -101,23 +101,17 @@ final class OldDeletesTest {
   }
 
   @Test
-  void aSummaryStopsBeforeCollectedKeysOutsideTheCheckedRange() {
+  void aKeyBehindCollectedOnesCountsInTheCheckOfARange() {
     write(0, KEYS + 1, i -> Mutation.put(key(i), new byte[1], i < 2 || i == KEYS ? 0 : 2));
     write(0, 1, i -> Mutation.put(key(i), new byte[1]));
     store.compact(ts, Cancellation.NEVER);
 
     try (RaftBatch batch = store.openRaftBatch()) {
       KeyRange live = KeyRange.of(key(0), key(1));
-      for (int i = 0; i < 2 * RangeSummaries.MISSES_PER_SUMMARY; i++) {
-        assertThat(skipped(() -> assertThat(batch.firstKeyChanged(live, ts, ts, 2)).isNull()))
-            .isLessThan(KEYS / 10);
-      }
-      KeyRange all = KeyRange.from(key(0));
-      for (int i = 0; i <= RangeSummaries.MISSES_PER_SUMMARY; i++) {
-        assertThatThrownBy(() -> batch.firstKeyChanged(all, ts, ts, 2))
-            .as("the key after the collected ones counts")
-            .isInstanceOf(InvalidArgumentException.class);
-      }
+      assertThat(skipped(() -> assertThat(batch.firstKeyChanged(live, ts, ts, 2)).isNull()))
+          .isLessThan(KEYS / 10);
+      assertThatThrownBy(() -> batch.firstKeyChanged(KeyRange.from(key(0)), ts, ts, 2))
+          .isInstanceOf(InvalidArgumentException.class);
     }
   }
 

@@ -29,7 +29,7 @@ final class ReplacedValuesTest {
   private static final int KEYS = 10;
   private static final int VALUE_BYTES = 1 << 20;
   private static final CacheLimits LIMITS =
-      new CacheLimits(0, 0, 0, 0, 2 << 20, 0, 0, LastChanges.Limits.USUAL, 0, 1, 0, 1);
+      new CacheLimits(0, 0, 0, 0, 2 << 20, 0, 0, LastChanges.Limits.USUAL, 0, 1);
   private static final List<Mutation> DELETES =
       IntStream.range(0, KEYS).<Mutation>mapToObj(i -> Mutation.delete(key(i))).toList();
 

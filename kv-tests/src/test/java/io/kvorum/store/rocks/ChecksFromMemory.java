@@ -2,9 +2,11 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.api.internal.time.Timestamps;
 import io.kvorum.store.codec.VersionBytes;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -13,18 +15,19 @@ import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Puts {@link LastChanges} in front of a store that has no such cache. The store never sees a read
- * key that the cache calls unchanged. A prefix delete, and any write outside a batch, empty the
- * cache.
+ * key or range that the cache calls unchanged. A prefix delete, and any write outside a batch,
+ * empty the cache.
  */
 public final class ChecksFromMemory {
 
   private static final List<LastChanges.Limits> OFF_TINY_USUAL =
       List.of(
           new LastChanges.Limits(0, 0, 0),
-          new LastChanges.Limits(128, 2, 40),
+          new LastChanges.Limits(2_000, 5L << Timestamps.LOGICAL_BITS, 40),
           LastChanges.Limits.USUAL);
 
   private final CheckpointableStore store;
@@ -67,10 +70,14 @@ public final class ChecksFromMemory {
 
     @Override
     @SuppressWarnings("unchecked") // the lists of mutations and keys
-    public Object invoke(Object self, Method method, Object[] arguments) throws Throwable {
+    public @Nullable Object invoke(Object self, Method method, Object[] arguments)
+        throws Throwable {
       if (method.getName().equals("firstConflict") && !deletesPrefix) {
         arguments[1] =
             doubtful((List<byte[]>) arguments[1], (long) arguments[2], (long) arguments[3]);
+      }
+      if (method.getName().equals("firstKeyChanged") && isKnownUnchanged(arguments)) {
+        return null;
       }
       Object result;
       try {
@@ -102,6 +109,15 @@ public final class ChecksFromMemory {
           .filter(key -> written.containsKey(key) || !changes.isUnchanged(key, ts, until))
           .map(HashedKey::bytes)
           .toList();
+    }
+
+    private boolean isKnownUnchanged(Object[] check) {
+      KeyRange range = (KeyRange) check[0];
+      return !deletesPrefix
+          && (int) check[3] == Integer.MAX_VALUE
+          && (long) check[1] >= batch.minRetainedTs()
+          && written.keySet().stream().map(HashedKey::bytes).noneMatch(range::contains)
+          && changes.isUnchanged(range, (long) check[1], (long) check[2], batch.lastCommitTs());
     }
 
     private void wrote(byte[] key, byte[] version) {

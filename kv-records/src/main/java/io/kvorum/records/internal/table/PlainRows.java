@@ -2,7 +2,6 @@
 package io.kvorum.records.internal.table;
 
 import io.kvorum.api.KeyValue;
-import io.kvorum.records.internal.Json;
 import io.kvorum.records.internal.schema.Index;
 import io.kvorum.records.internal.schema.Schema;
 import java.nio.ByteBuffer;
@@ -36,7 +35,7 @@ final class PlainRows {
       KeyValue row = rows.get(i);
       byte[] primaryKey = computed.table().primaryKey(row.key());
       try {
-        Map<String, Object> stored = Json.parse(row.value());
+        Map<String, Object> stored = computed.codec().parse(row.value());
         var entries = computed.index().entriesOf(computed.schema().row, stored, primaryKey);
         if (computed.filled(stored, primaryKey) != null) {
           break;

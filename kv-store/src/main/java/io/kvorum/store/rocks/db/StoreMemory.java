@@ -14,11 +14,11 @@ import io.kvorum.store.MemoryBudget;
  * blocks    := budget - memtables - newest           data, index and filter blocks
  * </pre>
  *
- * <p>The newest versions are on the heap, beside 320 KiB of state records; all else is outside of
- * it. The block cache has blocks and memtables as its capacity, and the memtables are charged to
- * it: the memory that they do not use serves reads, and the memory that they use evicts blocks. A
- * third memtable is never begun; writes wait for the flush instead. A memtable takes one batch past
- * its size.
+ * <p>The newest versions are on the heap, beside 320 KiB of state records and up to 640 KiB of last
+ * changes; all else is outside of it. The block cache has blocks and memtables as its capacity, and
+ * the memtables are charged to it: the memory that they do not use serves reads, and the memory
+ * that they use evicts blocks. A third memtable is never begun; writes wait for the flush instead.
+ * A memtable takes one batch past its size.
  *
  * <p>Half of the cache is a pool for index and filter blocks, so that a scan cannot evict the
  * blocks that every get needs. The capacity is not strict: at a strict capacity, a read that finds

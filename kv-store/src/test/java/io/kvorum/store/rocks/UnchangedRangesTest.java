@@ -22,42 +22,72 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A range check has the same verdict with and without summaries. */
-final class RangeSummariesTest {
+/** An unchanged range passes its check without a walk, and no changed range does. */
+final class UnchangedRangesTest {
 
-  private static final int KEYS = 3 * RangeSummaries.SUMMARY_KEYS;
+  private static final int KEYS = 1_536;
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC);
 
   @TempDir Path dir;
 
   @Test
-  void aRangeThatIsCheckedOftenNeedsNoIteratorUntilItIsWritten() {
+  void aRangeNeedsNoWalkUnlessAKeyInItChangesOrExpires() {
+    KeyRange range = KeyRange.of(key(10), key(20));
     try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
       store.applyMutations(puts(0, KEYS, 0), List.of(), 1, 1);
-      KeyRange range = KeyRange.of(key(0), key(RangeSummaries.SUMMARY_KEYS + 1));
-      for (int i = 0; i < 2 * RangeSummaries.MISSES_PER_SUMMARY; i++) {
-        assertThat(isKnownUnchanged(store, range, 1)).isFalse();
-      }
+      store.deleteAt(key(9), 2);
+      store.deleteAt(key(20), 2);
+      assertThat(isKnownUnchanged(store, range, 1, 3)).isTrue();
 
-      store.deleteAt(key(RangeSummaries.SUMMARY_KEYS + 1), 2);
-      assertThat(isKnownUnchanged(store, range, 1)).isTrue();
+      store.deleteAt(key(10), 3);
+      assertThat(isKnownUnchanged(store, range, 2, 4)).isFalse();
+      assertThat(isKnownUnchanged(store, range, 3, 4)).isTrue();
 
-      store.deleteAt(key(0), 3);
-      assertThat(isKnownUnchanged(store, range, 2)).isFalse();
-      assertThat(isKnownUnchanged(store, range, 3)).isTrue();
+      store.applyMutations(puts(19, 1, 9), List.of(), 4, 4);
+      assertThat(isKnownUnchanged(store, range, 4, 9)).isFalse();
+    }
+    try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
+      assertThat(isKnownUnchanged(store, range, 4, 9)).isFalse();
+      assertThat(isKnownUnchanged(store, KeyRange.from(key(20)), 4, 9)).isTrue();
+      assertThat(isKnownUnchanged(store, KeyRange.from(key(20)), 3, 9)).isFalse();
     }
   }
 
-  private static boolean isKnownUnchanged(RocksMvccStore store, KeyRange range, long ts) {
+  @Test
+  void onlyASnapshotBeforeTooManyWritesNeedsTheWalk() {
+    KeyRange range = KeyRange.from(key(KEYS));
+    try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
+      for (long ts = 1; ts <= 10; ts++) {
+        store.applyMutations(puts(0, KEYS, 0), List.of(), ts, ts);
+      }
+
+      assertThat(isKnownUnchanged(store, range, 8, 11)).isTrue();
+      assertThat(isKnownUnchanged(store, range, 6, 11)).isFalse();
+    }
+  }
+
+  @Test
+  void aLookFarAheadCostsLaterChecksNothing() {
+    long far = 2 * LastChanges.Limits.USUAL.aheadTs();
+    try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
+      store.applyMutations(puts(0, KEYS, far), List.of(), 1, 1);
+
+      assertThat(isKnownUnchanged(store, KeyRange.all(), 1, far)).isFalse();
+      assertThat(isKnownUnchanged(store, KeyRange.all(), 1, 2)).isTrue();
+    }
+  }
+
+  private static boolean isKnownUnchanged(
+      RocksMvccStore store, KeyRange range, long ts, long until) {
     return store
         .live()
-        .writing(() -> store.live().get().begin().isKnownUnchanged(range, ts, ts, KEYS));
+        .writing(() -> store.live().get().begin().isKnownUnchanged(range, ts, until));
   }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void verdictsEqualThoseOfAStoreWithoutSummaries(long seed) {
+  void verdictsEqualThoseOfTheStoreInMemory(long seed) {
     Random random = new Random(seed);
     try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS);
         InMemoryMvccStore twin = InMemoryMvccStore.create(OPTIONS)) {
@@ -69,7 +99,7 @@ final class RangeSummariesTest {
             int first = random.nextInt(KEYS);
             KeyRange range = KeyRange.of(key(first), key(first + random.nextInt(60)));
             long from = ts - random.nextInt(8);
-            int maxKeys = random.nextInt(500) == 0 ? 5 : 100_000;
+            int maxKeys = random.nextInt(500) == 0 ? 5 : Integer.MAX_VALUE;
             assertThat(verdict(batch, range, from, ts, maxKeys))
                 .isEqualTo(verdict(expected, range, from, ts, maxKeys));
           }
@@ -88,7 +118,7 @@ final class RangeSummariesTest {
     }
     List<Mutation> writes =
         switch (kind) {
-          case 1, 2 -> puts(first, RangeSummaries.MAX_RECENT + 50, 0);
+          case 1, 2 -> puts(first, 300, 0);
           case 3, 4 -> puts(first, 3, ts + 1 + random.nextInt(30));
           case 5, 6, 7, 8 -> List.of(Mutation.delete(key(first)));
           default -> puts(first, 1, 0);
