@@ -74,6 +74,9 @@ public final class ReservationBypass {
   /**
    * A short request that loses as a long run has, and so tells the leader which keys that run has
    * reserved. It writes nothing.
+   *
+   * @param lostOn has changed since the run's start, so no replica walks the outline's ranges. A
+   *     run that reserves assumes no write, and so has no other way to lose
    */
   public static Request outlineOf(TransactionRequest run, byte[] lostOn) {
     List<KeyRange> ranges =

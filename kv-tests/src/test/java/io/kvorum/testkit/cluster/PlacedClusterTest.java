@@ -347,6 +347,21 @@ final class PlacedClusterTest {
   }
 
   @Test
+  void theRemovalOfALearnerGoesOnWhenItsCallerHasNoTimeLeft() {
+    builder(0).replicas(3).init();
+    start(0, 1, 2, 3);
+    awaitVoters(FIRST_THREE);
+    node(0).cluster().createGroup("a", PATIENCE);
+    node(0).transferLeadership("kv-0", PATIENCE);
+    stop(3);
+
+    assertThatThrownBy(() -> node(0).removeMember("kv-3", Duration.ofMillis(1)))
+        .isInstanceOf(UnavailableException.class);
+
+    await().atMost(Duration.ofSeconds(30)).until(() -> !node(0).members().containsKey("kv-3"));
+  }
+
+  @Test
   void aLearnerFindsVotersThatHaveLeftAllAddressesItKnows() {
     builder(0).replicas(3).init();
     start(0, 1, 2);

@@ -342,8 +342,12 @@ public final class Membership {
         AuditEvent.of("remove-member", new Origin(remove.caller(), sender)).with("member", id);
     abandonDeadNewcomer();
     if (members.learners().containsKey(id)) {
-      await(before.apply(remove), deadline, () -> LATE_REMOVAL);
-      await(audited(dropLearner(id), event), deadline, () -> LATE_REMOVAL);
+      // No check can go stale, so this goes on after the deadline. A silent node is slow to
+      // release.
+      await(
+          before.apply(remove).thenCompose(_ -> audited(dropLearner(id), event)),
+          deadline,
+          () -> "the removal of " + id + " is still under way");
       return;
     }
     SortedMap<String, String> from = members.addresses();
