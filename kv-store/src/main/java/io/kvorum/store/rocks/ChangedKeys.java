@@ -3,66 +3,32 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.Deque;
-import java.util.List;
 
 /*
- * Implementation notes. A tree would cost every write, also where nobody checks a range. So keys are
- * appended to a run, and the first check that needs a run sorts it. A check searches only the runs
- * since its snapshot.
+ * Implementation notes. Sorting would cost more than it saves: a check compares only the keys since
+ * its snapshot, and few checks see the same key.
  */
 
 /**
  * The keys that have changed last, within a fixed memory. One thread.
  *
- * <p>Invariant: the runs hold each added change above {@link #forgottenTs}.
+ * <p>Invariant: it holds each added change above {@link #forgottenTs}.
  */
 final class ChangedKeys {
 
-  private static final int CHANGE_BYTES = 48;
+  private static final int CHANGE_BYTES = 56;
 
-  /** A run counts as this long, which bounds the runs that one check searches. */
-  private static final int RUN_BYTES = 512;
-
-  /** The oldest run is forgotten as a whole, so a run takes only a part of the memory. */
-  private static final int FULL_RUNS = 8;
-
-  private static final Comparator<Change> BY_KEY = (a, b) -> Arrays.compareUnsigned(a.key, b.key);
-
-  @SuppressWarnings("ArrayRecordComponent") // compared by BY_KEY
-  private record Change(byte[] key, long ts) {}
-
-  private static final class Run {
-    final List<Change> changes = new ArrayList<>();
-    long bytes = RUN_BYTES;
-    long lastTs; // of this run and all older ones
-    boolean isSorted;
-
-    boolean hasChangeIn(KeyRange range, long afterTs) {
-      if (!isSorted) {
-        changes.sort(BY_KEY);
-        isSorted = true;
-      }
-      byte[] start = DeadRanges.start(range);
-      Comparator<Change> beforeEquals = (held, wanted) -> BY_KEY.compare(held, wanted) < 0 ? -1 : 1;
-      int first = -1 - Collections.binarySearch(changes, new Change(start, 0), beforeEquals);
-      for (int i = first; i < changes.size() && range.contains(changes.get(i).key); i++) {
-        if (changes.get(i).ts > afterTs) {
-          return true;
-        }
-      }
-      return false;
-    }
-  }
+  /**
+   * @param highestTs of this change and all that were added before it
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Change(byte[] key, long ts, long highestTs) {}
 
   private final long maxBytes;
-  private final Deque<Run> runs = new ArrayDeque<>(); // the newest first
+  private final Deque<Change> changes = new ArrayDeque<>(); // the newest first
   private long bytes;
-  private long lastTs;
+  private long highestTs;
   private long forgottenTs;
 
   ChangedKeys(long maxBytes) {
@@ -71,21 +37,13 @@ final class ChangedKeys {
 
   /** Keeps the key's array. */
   void add(byte[] key, long ts) {
-    Run run = runs.peekFirst();
-    if (run == null || run.isSorted || run.bytes > maxBytes / FULL_RUNS) {
-      run = new Run();
-      runs.addFirst(run);
-      bytes += run.bytes;
-    }
-    run.changes.add(new Change(key, ts));
-    run.bytes += CHANGE_BYTES + key.length;
+    highestTs = Math.max(highestTs, ts);
+    changes.addFirst(new Change(key, ts, highestTs));
     bytes += CHANGE_BYTES + key.length;
-    lastTs = Math.max(lastTs, ts);
-    run.lastTs = lastTs;
     while (bytes > maxBytes) {
-      Run oldest = runs.removeLast();
-      bytes -= oldest.bytes;
-      forgottenTs = oldest.lastTs;
+      Change oldest = changes.removeLast();
+      bytes -= CHANGE_BYTES + oldest.key.length;
+      forgottenTs = oldest.highestTs;
     }
   }
 
@@ -94,10 +52,10 @@ final class ChangedKeys {
     if (afterTs < forgottenTs) {
       return false;
     }
-    for (Run run : runs) {
-      if (run.lastTs <= afterTs) {
+    for (Change change : changes) {
+      if (change.highestTs <= afterTs) {
         break;
-      } else if (run.hasChangeIn(range, afterTs)) {
+      } else if (change.ts > afterTs && range.contains(change.key)) {
         return false;
       }
     }
