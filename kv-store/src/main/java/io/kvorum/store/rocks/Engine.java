@@ -55,7 +55,6 @@ final class Engine implements AutoCloseable {
   private final StateRecords stateRecords;
   private final DeadRanges dead;
   private final LastChanges changes;
-
   private final RangeCounts counts;
   private final long batchBytes;
 
@@ -81,7 +80,6 @@ final class Engine implements AutoCloseable {
       CacheLimits limits) {
     this.db = db;
     this.dead = new DeadRanges(limits.deadRanges());
-
     this.counts =
         new RangeCounts(
             Math.min(Math.max(db.memory().newest(), RangeCounts.LEAST_BYTES), limits.countBytes()),

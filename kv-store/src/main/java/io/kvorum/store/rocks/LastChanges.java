@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
 /*
  * Implementation notes. Keys share slots by their hashes, and a slot holds the last time at which
  * any of its keys has changed. Ranges need the keys themselves, so those of the last changes are
- * kept too. An expiry is a change without a write, of a value that may be older
- * than the process. So the garbage index, which lists all expiries by their time, is read a little
- * ahead of the checks.
+ * kept too. An expiry is a change without a write, of a value that may be older than the process.
+ * So the garbage index, which lists all expiries by their time, is read a little ahead of the checks.
  *
  * The answer is "unchanged" or "unknown", and the store decides every unknown case. So replicas reach
  * the same verdict whatever each of them remembers.

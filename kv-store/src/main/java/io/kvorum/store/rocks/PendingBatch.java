@@ -44,7 +44,6 @@ final class PendingBatch {
   private final NewestCache cache;
   private final DeadRanges dead;
   private final LastChanges changes;
-
   private final Map<HashedKey, PendingVersions> touched = new HashMap<>();
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
   private final List<PrefixDelete> prefixDeletes = new ArrayList<>();
@@ -94,7 +93,6 @@ final class PendingBatch {
     this.cache = cache;
     this.dead = dead;
     this.changes = changes;
-
     this.records = records;
     this.storedCommitTs = timestamps.lastCommitTs();
     this.lastCommitTs = timestamps.lastCommitTs();
@@ -468,7 +466,6 @@ final class PendingBatch {
     for (PendingVersions versions : inOrder) {
       byte[] newest = versions.newest();
       if (versions.newestIsNew() && newest != null) {
-
         if (VersionBytes.isTombstone(newest)) {
           dead.deletes(versions.key(), VersionBytes.commitTs(newest));
         } else {
