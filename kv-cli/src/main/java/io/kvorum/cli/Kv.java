@@ -46,7 +46,6 @@ import io.kvorum.cli.transfer.entries.ImportCommand;
 import io.kvorum.cli.undo.UndoCommand;
 import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.PrintWriter;
-import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -66,44 +65,43 @@ import picocli.CommandLine.TypeConversionException;
     resourceBundle = "io.kvorum.cli.build",
     version = "kv ${bundle:kvorum.version}",
     description = "An embedded, Raft-replicated, multi-version key-value library.",
+    subcommands = {
+      DemoCommand.class,
+      ChaosCommand.class,
+      CheckCommand.class,
+      InitCommand.class,
+      MembersCommand.class,
+      AddCommand.class,
+      RemoveCommand.class,
+      ReplaceCommand.class,
+      DrainCommand.class,
+      PlacementCommand.class,
+      RaiseLevelCommand.class,
+      GroupsCommand.class,
+      RecoverCommand.class,
+      GetCommand.class,
+      ScanCommand.class,
+      PutCommand.class,
+      DeleteCommand.class,
+      TablesCommand.class,
+      QueuesCommand.class,
+      ExportCommand.class,
+      ImportCommand.class,
+      BackupCommand.class,
+      BackupsCommand.class,
+      RestoreCommand.class,
+      UndoCommand.class,
+      EraseCommand.class,
+      MoveLargeCommand.class,
+      LocksCommand.class,
+      StatusCommand.class,
+      SizesCommand.class,
+      ConsoleCommand.class,
+      ShellCommand.class,
+      ReplicaCommand.class
+    },
     footer = {"", "In a source tree, kv bench runs the benchmarks; see kv bench --help."})
 public final class Kv implements Runnable {
-
-  private static final List<Class<?>> COMMANDS =
-      List.of(
-          DemoCommand.class,
-          ChaosCommand.class,
-          CheckCommand.class,
-          InitCommand.class,
-          MembersCommand.class,
-          AddCommand.class,
-          RemoveCommand.class,
-          ReplaceCommand.class,
-          DrainCommand.class,
-          PlacementCommand.class,
-          RaiseLevelCommand.class,
-          GroupsCommand.class,
-          RecoverCommand.class,
-          GetCommand.class,
-          ScanCommand.class,
-          PutCommand.class,
-          DeleteCommand.class,
-          TablesCommand.class,
-          QueuesCommand.class,
-          ExportCommand.class,
-          ImportCommand.class,
-          BackupCommand.class,
-          BackupsCommand.class,
-          RestoreCommand.class,
-          UndoCommand.class,
-          EraseCommand.class,
-          MoveLargeCommand.class,
-          LocksCommand.class,
-          StatusCommand.class,
-          SizesCommand.class,
-          ConsoleCommand.class,
-          ShellCommand.class,
-          ReplicaCommand.class);
 
   private static final int DONE = 0;
   private static final int FAILED = 1;
@@ -118,7 +116,7 @@ public final class Kv implements Runnable {
     ForwardingHandler.install();
     StandardOutput out = new StandardOutput();
     CommandLine commandLine =
-        commandLine(arguments)
+        commandLine()
             .setOut(Terminal.writer(out, "stdout.encoding"))
             .setErr(Terminal.writer(System.err, "stderr.encoding"));
     int code = commandLine.execute(arguments);
@@ -126,20 +124,9 @@ public final class Kv implements Runnable {
     System.exit(missing == null ? code : Math.max(code, failed(missing, commandLine.getErr())));
   }
 
-  /**
-   * With only the command that the arguments name, if they do. Reading the options of all commands
-   * takes longer than a short command itself.
-   */
-  static CommandLine commandLine(String... arguments) {
-    String first = arguments.length == 0 ? "" : arguments[0];
-    List<Class<?>> named =
-        COMMANDS.stream()
-            .filter(type -> type.getAnnotation(Command.class).name().equals(first))
-            .filter(type -> type != ShellCommand.class) // it runs the others
-            .toList();
-    CommandLine kv = new CommandLine(new Kv());
-    (named.isEmpty() ? COMMANDS : named).forEach(kv::addSubcommand);
-    return kv.registerConverter(SyncMode.class, Kv::syncMode)
+  static CommandLine commandLine() {
+    return new CommandLine(new Kv())
+        .registerConverter(SyncMode.class, Kv::syncMode)
         .setExpandAtFiles(false) // keys and values may begin with @
         .setPosixClusteredShortOptionsAllowed(false) // or -Verbose would be -V and more
         .setExecutionStrategy(Kv::execute)
