@@ -10,64 +10,106 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * The README's table: some fixed rows of the results page, and the row with its lowest ratio. They
- * are read from that page, because a table may have no saved results.
+ * The README's table: some fixed loads of the results page, and the load with its lowest ratio,
+ * each in the default and in the recommended settings. They are read from that page, because a
+ * table may have no saved results.
  */
 final class Headlines {
 
-  private static final List<String> FIXED =
+  private static final List<Load> FIXED =
       List.of(
-          PageRow.ROW_BY_KEY.title(true),
-          PageRow.TATP.title(true),
-          PageRow.TPCC.title(true),
-          PageRow.JOBS.title(true),
-          PageRow.PUT.title());
+          new Load(PagePart.TABLES_STANDARD, PageRow.ROW_BY_KEY.title()),
+          new Load(PagePart.TABLES_STANDARD, PageRow.TATP.title()),
+          new Load(PagePart.TABLES_STANDARD, PageRow.TPCC.title()),
+          new Load(PagePart.TABLES_STANDARD, PageRow.JOBS.title()),
+          new Load(PagePart.ETCD, PageRow.PUT.title()),
+          new Load(PagePart.RHEAKV, PageRow.PUT.title()),
+          new Load(PagePart.COLD, PageRow.COLD_WRITE.title()));
 
   private static final Pattern MEDIAN = Pattern.compile("([0-9][0-9,.]*) [(]");
+
+  private final MarkedDocument page;
 
   /** Of all tables that have a peer. */
   private final List<Row> rows = new ArrayList<>();
 
-  private record Row(String title, String rate, String ratio, String peer, String release) {}
+  private record Load(PagePart part, String title) {}
+
+  private record Row(Load load, boolean isRecommended, String rate, String ratio) {}
 
   Headlines(MarkedDocument page) {
-    add(page, PagePart.TABLES_STANDARD, "PostgreSQL, [with delays](%s#with-delays)");
-    add(page, PagePart.TABLES, "PostgreSQL, [on loopback](%s#on-loopback)");
-    add(page, PagePart.COLD, "PostgreSQL, [on cold data](%s#cold-data)");
-    add(page, PagePart.WHOLE, "PostgreSQL, [on a whole table](%s#whole-tables)");
-    add(page, PagePart.ETCD, "etcd, [with delays](%s#compared-with-etcd)");
-  }
-
-  private void add(MarkedDocument page, PagePart part, String peer) {
-    String block = page.block(part.toString());
-    for (List<String> cells : PageTable.rows(block)) {
-      String ratio = cells.get(3);
-      if (median(ratio).isPresent()) {
-        rows.add(
-            new Row(
-                cells.get(0),
-                median(cells.get(1)).orElseThrow() + " a second",
-                ratio,
-                peer.replace("%s", Page.FILE),
-                PageResults.Origin.releaseIn(block).orElse("-")));
+    this.page = page;
+    for (PagePart part : PagePart.values()) {
+      if (conditions(part).isPresent()) {
+        PageTable.rows(page.block(part.toString())).forEach(cells -> add(part, cells));
       }
     }
   }
 
+  private static Optional<String> conditions(PagePart part) {
+    return switch (part) {
+      case TABLES_STANDARD -> link("with delays", "with-delays");
+      case TABLES -> link("on loopback", "on-loopback");
+      case COLD -> link("on cold data", "cold-data");
+      case WHOLE -> link("on a whole table", "whole-tables");
+      case ETCD -> link("with delays", "compared-with-etcd");
+      case RHEAKV -> link("with delays", "compared-with-rheakv");
+      case SYNC_MODES, APPLY -> Optional.empty();
+    };
+  }
+
+  private static Optional<String> link(String text, String section) {
+    return Optional.of("[" + text + "](" + Page.FILE + "#" + section + ")");
+  }
+
+  private void add(PagePart part, List<String> cells) {
+    String title = cells.get(0);
+    if (median(cells.get(3)).isPresent()) {
+      rows.add(
+          new Row(
+              new Load(part, title.replace(PageRow.RECOMMENDED, "")),
+              title.endsWith(PageRow.RECOMMENDED),
+              median(cells.get(1)).orElseThrow(),
+              cells.get(3)));
+    }
+  }
+
   String table() {
-    Set<Row> chosen = new LinkedHashSet<>();
-    FIXED.stream().flatMap(this::withTitle).forEach(chosen::add);
-    rows.stream().min(comparingDouble(Headlines::medianRatio)).ifPresent(chosen::add);
-    PageTable table = new PageTable("load", "Kvorum", "ratio", "compared with", "release");
-    chosen.forEach(row -> table.row(row.title, row.rate, row.ratio, row.peer, row.release));
+    Set<Load> chosen = new LinkedHashSet<>(FIXED);
+    rows.stream()
+        .min(comparingDouble(Headlines::medianRatio))
+        .map(Row::load)
+        .ifPresent(chosen::add);
+    PageTable table =
+        new PageTable(
+            "load",
+            "compared with",
+            "defaults: a second",
+            "ratio",
+            "recommended: a second",
+            "ratio",
+            "release");
+    for (Load load : chosen) {
+      Optional<Row> defaults = row(load, false);
+      Optional<Row> recommended = row(load, true);
+      table.row(
+          load.title,
+          load.part.peer().title() + ", " + conditions(load.part).orElseThrow(),
+          defaults.map(Row::rate),
+          defaults.map(Row::ratio),
+          recommended.map(Row::rate),
+          recommended.map(Row::ratio),
+          PageResults.Origin.releaseIn(page.block(load.part.toString())));
+    }
     return table.toString();
   }
 
-  private Stream<Row> withTitle(String title) {
-    return rows.stream().filter(row -> row.title.equals(title));
+  private Optional<Row> row(Load load, boolean isRecommended) {
+    return rows.stream()
+        .filter(row -> row.load.equals(load) && row.isRecommended == isRecommended)
+        .findFirst();
   }
 
   private static double medianRatio(Row row) {

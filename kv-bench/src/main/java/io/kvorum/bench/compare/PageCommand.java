@@ -30,7 +30,9 @@ import picocli.CommandLine.ParameterException;
     name = "page",
     mixinStandardHelpOptions = true,
     description = {
-      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README. Takes about 65 minutes; needs git, PostgreSQL, etcd, and what compare --standard needs. Each part keeps its results in a folder, so that one can be repeated."
+      "Measures the figures of docs/benchmarks.md, and writes them into that page and the README."
+          + " Takes over an hour; needs git, PostgreSQL, etcd, and what compare --standard needs."
+          + " Each part keeps its results in a folder, so that one can be repeated."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
@@ -71,7 +73,8 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       names = "--warmup-limit",
       paramLabel = "S",
       description =
-          "The longest warm-up of a system. Default: 150 in the parts etcd and sync-modes, otherwise 300.")
+          "The longest warm-up of a system. Default: 150 in the parts etcd, rheakv and sync-modes,"
+              + " otherwise 300.")
   private @Nullable Integer warmupLimit;
 
   @Option(

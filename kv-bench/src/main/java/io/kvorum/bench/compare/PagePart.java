@@ -2,6 +2,7 @@
 package io.kvorum.bench.compare;
 
 import static io.kvorum.bench.compare.PeerSystem.KVORUM;
+import static io.kvorum.bench.compare.PeerSystem.KVORUM_LOCAL;
 import static io.kvorum.bench.compare.PeerSystem.POSTGRES;
 import static java.util.stream.Collectors.joining;
 
@@ -17,8 +18,8 @@ import java.util.concurrent.Callable;
 enum PagePart {
   TABLES_STANDARD(
       "tables-standard",
-      13,
-      List.of(PeerSystem.LOCAL_SYNC, POSTGRES),
+      18,
+      List.of(KVORUM, KVORUM_LOCAL, POSTGRES),
       List.of(PageRow.ROW_BY_KEY, PageRow.TATP, PageRow.TPCC, PageRow.TPCC_LEADER, PageRow.JOBS),
       List.of("--standard", "--colocate")),
   TABLES(
@@ -29,8 +30,8 @@ enum PagePart {
       List.of()),
   COLD(
       "cold",
-      10,
-      List.of(PeerSystem.LOCAL_SYNC, POSTGRES),
+      14,
+      List.of(KVORUM, KVORUM_LOCAL, POSTGRES),
       List.of(PageRow.COLD_GET, PageRow.COLD_WRITE),
       List.of("--read=1", "--keys=300000", "--memory=320")),
   WHOLE(
@@ -48,9 +49,15 @@ enum PagePart {
       List.of("--random-keys")),
   ETCD(
       "etcd",
-      6,
-      List.of(KVORUM, PeerSystem.ETCD),
+      9,
+      List.of(KVORUM, KVORUM_LOCAL, PeerSystem.ETCD),
       List.of(PageRow.GET, PageRow.PUT, PageRow.MANY_PUTS),
+      List.of("--standard", "--spread")),
+  RHEAKV(
+      "rheakv",
+      8,
+      List.of(KVORUM, KVORUM_LOCAL, PeerSystem.RHEAKV),
+      List.of(PageRow.PUT, PageRow.MANY_PUTS),
       List.of("--standard", "--spread")),
   SYNC_MODES(
       "sync-modes",
@@ -85,9 +92,19 @@ enum PagePart {
     this.conditions = conditions;
   }
 
-  /** Kvorum comes first. */
+  /** Kvorum comes first, in each of its settings. */
   List<PeerSystem> systems() {
     return systems;
+  }
+
+  /** The system that Kvorum is compared with. */
+  PeerSystem peer() {
+    return systems.getLast();
+  }
+
+  /** Kvorum, in each setting that is compared with the peer. */
+  List<PeerSystem> settings() {
+    return systems.subList(0, systems.size() - 1);
   }
 
   List<PageRow> rows() {
@@ -102,7 +119,7 @@ enum PagePart {
 
   /** The default limit of a system's warm-up, in seconds. */
   int warmupLimit() {
-    return this == ETCD || this == SYNC_MODES ? 150 : 300;
+    return this == ETCD || this == RHEAKV || this == SYNC_MODES ? 150 : 300;
   }
 
   /** The minutes that the part is expected to take on two cores. */

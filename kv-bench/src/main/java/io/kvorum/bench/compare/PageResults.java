@@ -87,18 +87,19 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
   }
 
   private String peerTable() {
-    PeerSystem kvorum = part.systems().get(0);
-    PeerSystem peer = part.systems().get(1);
-    String name = peer == PeerSystem.POSTGRES ? "PostgreSQL" : peer.toString();
+    PeerSystem peer = part.peer();
     PageTable table =
-        new PageTable("calls a second", "Kvorum", name, "ratio", "ratio by the busiest host");
+        new PageTable(
+            "calls a second", "Kvorum", peer.title(), "ratio", "ratio by the busiest host");
     for (PageRow row : part.rows()) {
-      table.row(
-          row.title(kvorum == PeerSystem.LOCAL_SYNC),
-          figures.rate(kvorum, row.load()),
-          figures.rate(peer, row.load()),
-          toPeer(row).map(Spread::asRatio),
-          figures.ratio(peer, kvorum, row.load(), Cost.BUSIEST_PROCESSOR).map(Spread::asRatio));
+      for (PeerSystem kvorum : part.settings()) {
+        table.row(
+            row.title(kvorum),
+            figures.rate(kvorum, row.load()),
+            figures.rate(peer, row.load()),
+            toPeer(kvorum, row).map(Spread::asRatio),
+            figures.ratio(peer, kvorum, row.load(), Cost.BUSIEST_PROCESSOR).map(Spread::asRatio));
+      }
     }
     return table.toString();
   }
@@ -112,21 +113,26 @@ record PageResults(PagePart part, Origin origin, Figures figures) {
           row.title(),
           figures.rate(PeerSystem.KVORUM, row.load()),
           figures.rate(PeerSystem.POSTGRES, row.load()),
-          toPeer(row).map(Spread::asRatio),
+          toPeer(PeerSystem.KVORUM, row).map(Spread::asRatio),
           figures.millis(PeerSystem.KVORUM, row.load(), Latency::p99),
           figures.millis(PeerSystem.POSTGRES, row.load(), Latency::p99));
     }
     return table.toString();
   }
 
-  private Optional<Spread> toPeer(PageRow row) {
-    return figures.ratio(part.systems().get(0), part.systems().get(1), row.load());
+  private Optional<Spread> toPeer(PeerSystem kvorum, PageRow row) {
+    return figures.ratio(kvorum, part.peer(), row.load());
   }
 
   /** The titles of the rows that lack a figure. */
   List<String> missing() {
     return part == PagePart.SYNC_MODES
         ? new SyncModeFigures(this).missing()
-        : part.rows().stream().filter(row -> toPeer(row).isEmpty()).map(PageRow::title).toList();
+        : part.rows().stream()
+            .flatMap(row ->
+                part.settings().stream()
+                    .filter(kvorum -> toPeer(kvorum, row).isEmpty())
+                    .map(row::title))
+            .toList();
   }
 }

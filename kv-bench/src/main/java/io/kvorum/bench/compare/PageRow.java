@@ -26,6 +26,9 @@ enum PageRow {
   PUT("puts, 24 in flight", Workload.PUT, 24),
   MANY_PUTS("puts, 192 in flight", Workload.PUT, 192);
 
+  /** Ends the title of a row in the settings that the manual recommends across zones. */
+  static final String RECOMMENDED = ", recommended settings";
+
   private final String title;
   private final Workload workload;
   private final int callers;
@@ -45,8 +48,8 @@ enum PageRow {
     return title;
   }
 
-  String title(boolean localReads) {
-    return title + (localReads ? ", local reads" : "");
+  String title(PeerSystem setting) {
+    return title + (setting == PeerSystem.KVORUM_LOCAL ? RECOMMENDED : "");
   }
 
   LoadCase load() {

@@ -106,6 +106,15 @@ enum PeerSystem {
     };
   }
 
+  /** Its name in the documents. */
+  String title() {
+    return switch (this) {
+      case POSTGRES -> "PostgreSQL";
+      case RHEAKV -> "RheaKV";
+      default -> text;
+    };
+  }
+
   /** Its name on the command line and in tables. */
   @Override
   public String toString() {

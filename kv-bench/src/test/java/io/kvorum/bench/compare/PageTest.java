@@ -44,10 +44,16 @@ final class PageTest {
   /** How many times as fast as Kvorum each system is. */
   private static final Map<PeerSystem, Double> SPEEDS =
       Map.of(
-          PeerSystem.KVORUM_NOSYNC, 1.25,
-          PeerSystem.LOCAL_SYNC, 40.0,
-          PeerSystem.ETCD, 0.8,
-          PeerSystem.POSTGRES, 2.0);
+          PeerSystem.KVORUM_NOSYNC,
+          1.25,
+          PeerSystem.KVORUM_LOCAL,
+          40.0,
+          PeerSystem.RHEAKV,
+          2.5,
+          PeerSystem.ETCD,
+          0.8,
+          PeerSystem.POSTGRES,
+          2.0);
 
   private static final Map<String, List<String>> BLOCKS =
       Map.of(
@@ -57,7 +63,8 @@ final class PageTest {
           Stream.of(PagePart.values()).map(String::valueOf).toList());
 
   private static final String TPCC_ROW =
-      "| TPC-C mix at a client | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.50 (0.50-0.50) |";
+      "| TPC-C mix at a client | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) |"
+          + " 0.50 (0.50-0.50) |";
 
   private static final Path ROOT = Path.of("..");
 
@@ -96,29 +103,35 @@ final class PageTest {
   void thePageHasRatesWithRangesAndRatiosWithinRounds() throws IOException {
     assertThat(write(Page.FILE))
         .contains(
-            "Measured on release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts tables`. Machine: 2 cores",
+            "Measured on release 0.3, commit abc1234. To repeat it, run `./kv bench page --parts"
+                + " tables`. Machine: 2 cores",
             "Versions: kvorum 1; postgres 1.",
             TPCC_ROW,
-            "| rows indexed | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.001 ",
-            "| TPC-C mix, local reads | 160,000 ",
+            "| rows indexed | 4,000 (1,000-7,000) | 8,000 (2,000-14,000) | 0.50 (0.50-0.50) | 0.001"
+                + " ",
+            "| TPC-C mix | 4,000 ",
+            "| TPC-C mix, recommended settings | 160,000 ",
+            "| calls a second | Kvorum | RheaKV | ratio |",
             "| puts, 24 in flight | 4,000 (1,000-7,000) | 3,200 (800-5,600) | 1.25 (1.25-1.25) |",
             "| raft family, single entries | 28,000 | 48,000 | 45,000 |")
-        .doesNotContain("at a client, local reads", "warm-up");
+        .doesNotContain("at a client, recommended", "warm-up");
   }
 
   @Test
-  void theReadmeHasRowsWithLocalReadsAndTheLowestRatio() throws IOException {
+  void theReadmeHasBothSettingsSideBySide() throws IOException {
     String readme = write("README.md");
 
     assertThat(PageTable.rows(readme))
-        .map(cells -> String.join("; ", cells.subList(0, 3)) + "; " + cells.get(4))
+        .map(cells ->
+            String.join("; ", cells.subList(0, 7)).replaceAll(", \\[[^;]*| \\([0-9.-]+\\)", ""))
         .containsExactly(
-            "a row by its key, local reads; 160,000 a second; 20 (20-20); 0.3",
-            "TATP mix (80 % reads), local reads; 160,000 a second; 20 (20-20); 0.3",
-            "TPC-C mix, local reads; 160,000 a second; 20 (20-20); 0.3",
-            "jobs, 24 workers, local reads; 160,000 a second; 20 (20-20); 0.3",
-            "puts, 24 in flight; 4,000 a second; 1.25 (1.25-1.25); 0.3",
-            "a row by its key; 4,000 a second; 0.50 (0.50-0.50); 0.3");
+            "a row by its key; PostgreSQL; 4,000; 0.50; 160,000; 20; 0.3",
+            "TATP mix (80 % reads); PostgreSQL; 4,000; 0.50; 160,000; 20; 0.3",
+            "TPC-C mix; PostgreSQL; 4,000; 0.50; 160,000; 20; 0.3",
+            "jobs, 24 workers; PostgreSQL; 4,000; 0.50; 160,000; 20; 0.3",
+            "puts, 24 in flight; etcd; 4,000; 1.25; 160,000; 50; 0.3",
+            "puts, 24 in flight; RheaKV; 4,000; 0.40; 160,000; 16; 0.3",
+            "read ten cold rows and write one; PostgreSQL; 4,000; 0.50; 160,000; 20; 0.3");
     assertThat(readme)
         .contains("28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 ");
   }
@@ -141,7 +154,7 @@ final class PageTest {
     Files.writeString(source.resolve(Page.FILE), page.toString());
 
     assertThat(write("README.md"))
-        .containsPattern("\\| slow \\| 59 a second \\| inconclusive: 0.21 .* \\| 0.2 \\|\n\n");
+        .contains("#cold-data) | 59 | inconclusive: 0.21 (0.19-1.30) | - | - | 0.2 |\n\n");
   }
 
   @Test
@@ -157,14 +170,11 @@ final class PageTest {
       assertThat(page.block(older)).isEqualTo(before.block(older));
     }
     assertThat(PageTable.rows(page.block("tables-standard")))
-        .allMatch(cells -> cells.get(3).equals("20 (20-20)"))
-        .map(cells -> cells.get(0))
-        .containsExactly(
-            "a row by its key, local reads",
-            "TATP mix (80 % reads), local reads",
-            "TPC-C mix, local reads",
-            "TPC-C mix at the leader, local reads",
-            "jobs, 24 workers, local reads");
+        .hasSize(10)
+        .map(cells -> cells.get(0) + ": " + cells.get(3))
+        .startsWith(
+            "a row by its key: 0.50 (0.50-0.50)",
+            "a row by its key, recommended settings: 20 (20-20)");
     assertThat(page.block("sync-modes"))
         .contains(
             "| nosync | 5,000 (1,250-8,750) | 1.25 (1.25-1.25) | 16 (9-64) | 1,600 (914-6,400) |",
@@ -172,9 +182,18 @@ final class PageTest {
     assertThat(tree.resolve("README.md"))
         .content()
         .contains(
-            "| TPC-C mix, local reads | 160,000 a second | 20 (20-20) | PostgreSQL, [with delays]",
-            "is **1.25 (1.25-1.25)** in `nosync`, and **about equal: 1.00 (1.00-1.00)** in `nowal`")
-        .doesNotContain("| TPC-C mix |");
+            "#with-delays) | 4,000 | 0.50 (0.50-0.50) | 160,000 | 20 (20-20) | 0.3 |",
+            "is **1.25 (1.25-1.25)** in `nosync`, and **about equal: 1.00 (1.00-1.00)** in"
+                + " `nowal`");
+  }
+
+  @Test
+  void aSettingWithTooFewRoundsIsNamed() throws IOException {
+    UnaryOperator<SystemResult> change =
+        system -> system.system().equals("kvorum-local") ? withoutFirstSample(system) : system;
+    save(PagePart.RHEAKV, report(PagePart.RHEAKV, change));
+
+    assertThat(missing(false)).containsExactly("puts, 24 in flight, recommended settings");
   }
 
   @Test
@@ -186,7 +205,7 @@ final class PageTest {
   @Test
   void thePartsWithDelaysSpreadTheCallersOfAllSystems() {
     assertThat(command().options(PagePart.TABLES_STANDARD, results))
-        .contains("--standard", "--colocate", "--systems=local-sync,postgres");
+        .contains("--standard", "--colocate", "--systems=kvorum,kvorum-local,postgres");
     assertThat(command().options(PagePart.SYNC_MODES, results))
         .contains("--standard", "--spread", "--systems=kvorum,kvorum-nosync,kvorum-nowal");
     assertThat(command().options(PagePart.TABLES, results)).doesNotContain("--colocate");
@@ -362,11 +381,11 @@ final class PageTest {
 
   @Test
   void aPartGetsTheTimeThatEarlierOnesHaveLeft() {
-    PageCommand command = command("--minutes=66");
+    PageCommand command = command("--minutes=86");
 
     assertThat(command.limitSeconds(List.of(PagePart.values()), 0))
-        .isCloseTo(12 * 60, within(0.001));
-    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(55 * 60);
+        .isCloseTo(17 * 60, within(0.001));
+    assertThat(command.limitSeconds(List.of(PagePart.TABLES), 10 * 60)).isEqualTo(75 * 60);
     assertThat(command().limitSeconds(List.of(PagePart.values()), 0)).isInfinite();
   }
 
