@@ -116,7 +116,7 @@ public final class Kv implements Runnable {
     ForwardingHandler.install();
     StandardOutput out = new StandardOutput();
     CommandLine commandLine =
-        commandLine()
+        commandLine(arguments)
             .setOut(Terminal.writer(out, "stdout.encoding"))
             .setErr(Terminal.writer(System.err, "stderr.encoding"));
     int code = commandLine.execute(arguments);
@@ -124,8 +124,8 @@ public final class Kv implements Runnable {
     System.exit(missing == null ? code : Math.max(code, failed(missing, commandLine.getErr())));
   }
 
-  static CommandLine commandLine() {
-    return new CommandLine(new Kv())
+  static CommandLine commandLine(String... arguments) {
+    return commands(arguments.length == 0 ? "" : arguments[0])
         .registerConverter(SyncMode.class, Kv::syncMode)
         .setExpandAtFiles(false) // keys and values may begin with @
         .setPosixClusteredShortOptionsAllowed(false) // or -Verbose would be -V and more
@@ -134,6 +134,20 @@ public final class Kv implements Runnable {
         .setParameterExceptionHandler(Kv::badOption)
         .setExecutionExceptionHandler(
             (e, commandLine, parsed) -> failed(e, Terminal.of(commandLine.getCommandSpec())));
+  }
+
+  /**
+   * Only the named command, or all if there is none of that name. Reading the options of all takes
+   * longer than a short command itself.
+   */
+  private static CommandLine commands(String name) {
+    Command root = Kv.class.getAnnotation(Command.class);
+    return Stream.of(root.subcommands())
+        .filter(type -> type.getAnnotation(Command.class).name().equals(name))
+        .filter(type -> type != ShellCommand.class) // it runs the others
+        .findAny()
+        .map(type -> new CommandLine(CommandSpec.create().name(root.name())).addSubcommand(type))
+        .orElseGet(() -> new CommandLine(new Kv()));
   }
 
   @Override

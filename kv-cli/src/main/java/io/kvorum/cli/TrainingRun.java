@@ -45,7 +45,8 @@ final class TrainingRun {
       var _ = table("new", group.kv());
       String at = " --at " + group.cluster().address(group.node().id());
       for (String command : COMMANDS) {
-        if (Kv.commandLine().execute((command + at).split(" ", -1)) != 0) {
+        String[] arguments = (command + at).split(" ", -1);
+        if (Kv.commandLine(arguments).execute(arguments) != 0) {
           throw new IllegalStateException("kv " + command + " has failed");
         }
       }

@@ -32,7 +32,7 @@ record Run(int code, String out, String err) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     CommandLine commandLine =
-        Kv.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+        Kv.commandLine(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
     int code = commandLine.execute(arguments);
     return new Run(code, out.toString(), err.toString());
   }
