@@ -26,7 +26,8 @@ import java.util.List;
 /** Writes rows in their order, many in each transaction. One thread. */
 final class RowLoading implements AutoCloseable {
 
-  private static final int BATCH_ROWS = 500;
+  // Other writers wait for the apply of a step, and the next step takes the second core meanwhile.
+  private static final int BATCH_ROWS = 300;
   private static final int BATCH_BYTES = 256 << 10;
 
   // Below the limits of a transaction in any store.
