@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer.rows;
 
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.Aside;
 import io.kvorum.cli.transfer.entries.HashFile;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.cli.transfer.rows.RowDrafts.Fate;
@@ -28,13 +30,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A row is <em>blocked</em> if another stored row has one of its unique values. That is valid
  * only if the file has the other row too, with another value. Only blocked rows take heap, about
- * 100 bytes each. One thread.
+ * 100 bytes each. For one caller; another thread checks some rows while that caller reads the next.
  */
 final class ImportPlan implements Closeable {
 
   private static final int CHECKED_ROWS = 500;
   private static final int CHECKED_BYTES = 2 << 20;
 
+  private final ReplicatedKv kv;
   private final Rows table;
   private final String file;
   private final RowDrafts drafts;
@@ -60,6 +63,7 @@ final class ImportPlan implements Closeable {
 
   private final List<InputRow> unchecked = new ArrayList<>();
   private long uncheckedBytes;
+  private @Nullable Aside<?> checking;
   private final Map<Fate, Long> counts = new EnumMap<>(Fate.class);
 
   /**
@@ -67,6 +71,7 @@ final class ImportPlan implements Closeable {
    * @param changes takes each row that is new or different
    */
   ImportPlan(
+      ReplicatedKv kv,
       Rows table,
       String file,
       RowDrafts drafts,
@@ -74,6 +79,7 @@ final class ImportPlan implements Closeable {
       Consumer<RowDrafts.Draft> changes)
       throws IOException {
     this.changes = changes;
+    this.kv = kv;
     this.table = table;
     this.file = file;
     this.drafts = drafts;
@@ -83,17 +89,40 @@ final class ImportPlan implements Closeable {
   void add(InputRow row) {
     unchecked.add(row);
     uncheckedBytes += Json.heapOf(row.fields);
-    if (unchecked.size() == CHECKED_ROWS || uncheckedBytes > CHECKED_BYTES) {
-      check();
+    if (uncheckedBytes > CHECKED_BYTES) {
+      check(); // the heap may not hold the next long row too
+    } else if (unchecked.size() == CHECKED_ROWS) {
+      beginCheck();
     }
   }
 
-  /** Checks the rows that were added since the last call, and reports their errors. */
+  /** Returns once all added rows are checked, and their errors reported. */
   void check() {
-    drafts.check(unchecked, this::planAll);
-    unchecked.forEach(row -> row.errors().forEach(errors));
+    beginCheck();
+    endCheck();
+  }
+
+  private void beginCheck() {
+    List<InputRow> rows = List.copyOf(unchecked);
     unchecked.clear();
     uncheckedBytes = 0;
+    endCheck();
+    checking =
+        Aside.begin(
+            kv,
+            () -> {
+              drafts.check(rows, this::planAll);
+              rows.forEach(row -> row.errors().forEach(errors));
+              return rows;
+            });
+  }
+
+  private void endCheck() {
+    Aside<?> last = checking;
+    checking = null;
+    if (last != null) {
+      var _ = last.end();
+    }
   }
 
   private void planAll(List<RowDrafts.Draft> valid) {
@@ -255,8 +284,11 @@ final class ImportPlan implements Closeable {
         values;
         blockedKeys;
         free;
-        blocked) {
-      holders.close();
+        blocked;
+        holders) {
+      if (checking != null) {
+        checking.close();
+      }
     }
   }
 }

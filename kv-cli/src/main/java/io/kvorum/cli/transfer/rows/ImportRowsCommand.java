@@ -25,6 +25,7 @@ import io.kvorum.raft.internal.tools.CommandEvent;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -94,9 +95,10 @@ public final class ImportRowsCommand implements Callable<Integer> {
                 + ", which writes a decimal point");
       }
       Notices notices = new Notices();
-      try (RowDrafts drafts = new RowDrafts(to, table, source, options, notices);
+      Notices leftOut = new Notices(); // the check has a thread of its own
+      try (RowDrafts drafts = new RowDrafts(to, table, source, options, leftOut);
           ImportPlan plan =
-              new ImportPlan(table, source.name(), drafts, this::report, this::preview)) {
+              new ImportPlan(to.kv(), table, source.name(), drafts, this::report, this::preview)) {
         RowReader reader =
             new RowReader(
                 table.description(), source, options, to.maxValueBytes(), notices, plan::add);
@@ -108,7 +110,9 @@ public final class ImportRowsCommand implements Callable<Integer> {
           throw e;
         }
         plan.finish();
-        notices.sentences(source.name(), "the table's fields").forEach(this::say);
+        for (Notices each : List.of(notices, leftOut)) {
+          each.sentences(source.name(), "the table's fields").forEach(this::say);
+        }
         if (drafts.newWithoutExpiry() > 0 && TableOptions.hasExpiringRows(to, table)) {
           say(
               "rows of this table expire, but the file has no column "

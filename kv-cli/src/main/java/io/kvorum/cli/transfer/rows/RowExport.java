@@ -5,7 +5,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.Aside;
-import io.kvorum.api.internal.call.Undeclared;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.transfer.format.CellOutput;
@@ -13,15 +12,23 @@ import io.kvorum.cli.transfer.format.ExpiryOptions;
 import io.kvorum.cli.transfer.format.Place;
 import io.kvorum.records.internal.tools.Rows;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 
 /** Writes the rows of one table, with the columns of expiries and bases that the user wants. */
 record RowExport(Rows table, Expiries expiries, boolean withBase) {
 
   private static final int BATCH_BYTES = 256 << 10;
   private static final int ROW_OVERHEAD = 64;
+
+  /** So many are laid out while the next is read. */
+  private static final int BATCHES_ASIDE = 2;
+
+  /** Nothing is read beside such a batch, because the heap may not hold two. */
+  private static final int LONG_BATCH_BYTES = 2 << 20;
 
   enum Expiries {
     WRITTEN,
@@ -40,40 +47,47 @@ record RowExport(Rows table, Expiries expiries, boolean withBase) {
   }
 
   /**
-   * Returns the number of rows. The caller finishes the output. Two threads lay out a batch each,
+   * Returns the number of rows. The caller finishes the output. One thread lays out a whole batch,
    * because a parsed row is costly to hand from one core to the other.
    */
   long write(ReplicatedKv kv, MvccCursor cursor, RowOutput output, Progress progress)
       throws IOException {
-    long rows = 0;
-    for (boolean hasMore = true; hasMore; progress.reached(rows)) {
-      List<Stored> first = nextBatch(cursor);
-      try (Aside<CellOutput.Part> aside = Aside.begin(kv, () -> layOut(first, output))) {
-        List<Stored> second = first.isEmpty() ? first : nextBatch(cursor);
-        CellOutput.Part own = layOut(second, output);
-        aside.end().add();
-        own.add();
-        rows += first.size() + second.size();
-        hasMore = !second.isEmpty();
+    Queue<Aside<CellOutput.Part>> underWay = new ArrayDeque<>();
+    try {
+      long rows = 0;
+      for (boolean hasMore = true; hasMore; progress.reached(rows)) {
+        List<Stored> batch = new ArrayList<>();
+        long bytes = fill(batch, cursor);
+        rows += batch.size();
+        hasMore = bytes >= BATCH_BYTES;
+        underWay.add(Aside.begin(kv, () -> layOut(batch, output)));
+        while (underWay.size() > (hasMore && bytes < LONG_BATCH_BYTES ? BATCHES_ASIDE : 0)) {
+          underWay.remove().end().add();
+        }
       }
+      return rows;
+    } finally {
+      underWay.forEach(Aside::close);
     }
-    return rows;
   }
 
-  private List<Stored> nextBatch(MvccCursor cursor) {
-    List<Stored> batch = new ArrayList<>();
-    for (long bytes = 0; bytes < BATCH_BYTES && cursor.next(); ) {
+  /* Returns the bytes of the batch. */
+  private static long fill(List<Stored> batch, MvccCursor cursor) {
+    long bytes = 0;
+    while (bytes < BATCH_BYTES && cursor.next()) {
       batch.add(new Stored(cursor.entry(), cursor.expireAt()));
       bytes += ROW_OVERHEAD + cursor.valueLength();
     }
-    return batch;
+    return bytes;
   }
 
   private CellOutput.Part layOut(List<Stored> batch, RowOutput output) {
     try {
       return output.layOut(batch.stream().map(this::line));
-    } catch (IOException | RuntimeException e) { // the first row at fault is to be named
-      return () -> Undeclared.raise(e);
+    } catch (IOException e) {
+      return () -> {
+        throw e;
+      };
     }
   }
 
