@@ -18,6 +18,7 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -111,6 +112,27 @@ final class EntryCostTest {
     }
     assertThat(costs.subList(costs.size() - 2, costs.size()))
         .allMatch(last -> last <= costs.get(0));
+  }
+
+  @Test
+  void anUnchangedRangeIsWalkedOnlyWhileItsKeysAreCounted() {
+    var _ = costOf(new Request.BeginHistory(new UUID(1, 1), 0, 0));
+    var _ = costOf(new Request.RaiseLevel(Request.UNCOUNTED_RANGES_LEVEL - 1));
+    assertThat(costOfACommitThatRead(KeyRange.of(key(0), key(100)))).isGreaterThan(100);
+
+    var _ = costOf(new Request.RaiseLevel(Request.UNCOUNTED_RANGES_LEVEL));
+    assertThat(costOfACommitThatRead(KeyRange.of(key(100), key(200)))).isLessThan(SLACK);
+  }
+
+  private long costOfACommitThatRead(KeyRange range) {
+    List<Mutation> put = List.of(Mutation.put(bytes("w"), DATA));
+    var _ = costOf(new Request.Write(put));
+    TransactionRequest read =
+        new TransactionRequest(small.lastCommitTs(), put, List.of(), List.of(range));
+    index++;
+    Applied commit = apply(small, new Command(0, List.of(new Request.OnePhase(read))));
+    assertThat(commit.outcomes()).singleElement().isInstanceOf(Outcome.Committed.class);
+    return commit.touched();
   }
 
   private long costOf(Request... requests) {
