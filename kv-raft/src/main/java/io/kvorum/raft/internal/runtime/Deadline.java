@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
 
   private static final Duration SHORTEST = Duration.ofMillis(1);
-  private static final Duration LONGEST = Duration.ofHours(1);
+  public static final Duration LONGEST = Duration.ofHours(1);
 
   static Deadline after(Duration timeout, Ticker ticker) {
     checkTimeout(timeout, "timeout");

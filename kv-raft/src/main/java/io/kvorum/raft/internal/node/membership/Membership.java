@@ -49,7 +49,6 @@ import org.jspecify.annotations.Nullable;
 public final class Membership {
 
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
-  private static final Duration LONGEST = Duration.ofHours(1);
   private static final long SILENT_NEWCOMER_MILLIS = 10_000;
   private static final String LATE_REMOVAL =
       "the remaining members have not caught up, or are unreachable";
@@ -207,7 +206,7 @@ public final class Membership {
   }
 
   private void add(PeerRequest.AddMember add, @Nullable PeerIdentity sender) {
-    Deadline deadline = scheduler.deadline(LONGEST).atMost(add.timeoutMillis());
+    Deadline deadline = scheduler.deadline(Deadline.LONGEST).atMost(add.timeoutMillis());
     SortedMap<String, String> from = members.addresses();
     boolean asLearner = add.asLearner() && keepsLearners;
     SortedMap<String, String> others = members.all();
@@ -336,7 +335,7 @@ public final class Membership {
       PeerRequest.RemoveMember remove,
       @Nullable PeerIdentity sender,
       Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before) {
-    Deadline deadline = scheduler.deadline(LONGEST).atMost(remove.timeoutMillis());
+    Deadline deadline = scheduler.deadline(Deadline.LONGEST).atMost(remove.timeoutMillis());
     String id = remove.id();
     AuditEvent event =
         AuditEvent.of("remove-member", new Origin(remove.caller(), sender)).with("member", id);
