@@ -48,7 +48,7 @@ final class ImportPlan implements Closeable {
   private final HashFile keys = new HashFile();
   private final HashFile values = new HashFile();
 
-  private final SortedRuns free = new SortedRuns();
+  private final RowSpool free = new RowSpool();
   private final RowSpool blocked = new RowSpool();
 
   /** For each blocked row, the keys of the rows that have its values, by index. */
@@ -209,7 +209,7 @@ final class ImportPlan implements Closeable {
             draft.expected(),
             input.fields);
     if (others.isEmpty()) {
-      free.add(draft.row().key(), change);
+      free.add(change);
     } else {
       blockedKeys.putIfAbsent(draft.row().key(), blockedOffsets.size());
       blockedOffsets.add(blocked.add(change));

@@ -6,8 +6,8 @@ import io.kvorum.cli.transfer.format.SharedStrings;
 import io.kvorum.cli.transfer.format.Source;
 import io.kvorum.records.internal.Json;
 import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -31,43 +31,32 @@ final class RowSpool implements AutoCloseable {
     Change withFields(Map<String, ?> others) {
       return new Change(line, bytes, expireAt, expected, new LinkedHashMap<>(others));
     }
-
-    byte[] encoded() {
-      byte[] json = Json.bytes(fields);
-      return ByteBuffer.allocate(HEAD_BYTES + json.length)
-          .putInt(json.length)
-          .putLong(line)
-          .putInt(bytes)
-          .putLong(expireAt)
-          .putLong(expected)
-          .put(json)
-          .array();
-    }
   }
 
   private static final int HEAD_BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
 
   private final FileChannel file = Source.temporaryFile();
-  private final OutputStream out =
-      new BufferedOutputStream(Channels.newOutputStream(file), 1 << 16);
+  private final DataOutputStream out =
+      new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), 1 << 16));
   private long end;
 
   RowSpool() throws IOException {}
 
   /** Returns the row's offset. */
   long add(Change change) {
-    return add(change.encoded());
-  }
-
-  /** The same for {@link Change#encoded}. */
-  long add(byte[] change) {
+    byte[] json = Json.bytes(change.fields());
     try {
-      out.write(change);
+      out.writeInt(json.length);
+      out.writeLong(change.line());
+      out.writeInt(change.bytes());
+      out.writeLong(change.expireAt());
+      out.writeLong(change.expected());
+      out.write(json);
     } catch (IOException e) {
       throw RunFolder.noTemporaryFile(e);
     }
-    end += change.length;
-    return end - change.length;
+    end += HEAD_BYTES + json.length;
+    return end - HEAD_BYTES - json.length;
   }
 
   Change get(long offset) {
